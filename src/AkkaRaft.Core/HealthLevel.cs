@@ -37,7 +37,7 @@ internal enum UnhealthyReasons
     /// <summary>The state machine has halted at an entry that it cannot apply.</summary>
     StateMachineHalted = 8,
 
-    /// <summary>The state differs from that of a majority.</summary>
+    /// <summary>The state contradicts a digest in the log.</summary>
     Diverged = 16,
 
     /// <summary>The server was removed from the cluster.</summary>

@@ -90,6 +90,9 @@ public enum RejectionReason
 
     /// <summary>An event handler is too far behind. The detail names it.</summary>
     EventBacklog,
+
+    /// <summary>The command needs a version of the state machine that is not active yet. It can succeed after the deployment.</summary>
+    VersionNotActive,
 }
 
 /// <summary>Why the outcome of a command is unknown.</summary>

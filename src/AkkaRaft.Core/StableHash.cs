@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core;
@@ -17,6 +18,22 @@ internal readonly record struct StableHash(ulong Value)
         foreach (var character in text)
         {
             hash = hash.Add(character);
+        }
+
+        return hash;
+    }
+
+    public StableHash Add(ReadOnlySpan<byte> bytes)
+    {
+        var hash = this;
+        for (; bytes.Length >= sizeof(long); bytes = bytes[sizeof(long)..])
+        {
+            hash = hash.Add(BinaryPrimitives.ReadInt64LittleEndian(bytes));
+        }
+
+        foreach (var rest in bytes)
+        {
+            hash = hash.Add(rest);
         }
 
         return hash;

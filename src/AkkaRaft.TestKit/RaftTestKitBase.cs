@@ -8,6 +8,7 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.TestKit.Time;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
@@ -42,6 +43,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     private readonly int _founders;
     private readonly string? _snapshotRoot;
     private bool _hasStarted;
+    private bool _expectsDivergence;
 
     /// <summary>The first check that has failed during a wait. The spec may have caught it, for example in <c>AwaitAssert</c>.</summary>
     private Exception? _violation;
@@ -305,10 +307,45 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             await Stop(server).ConfigureAwait(false);
         }
 
-        _builds.TryAdd(stateMachine, _builds.Count + 2);
-        _servers[server].Record.Factory = stateMachine;
-        _servers[server].Record.BuildId = stateMachine == _stateMachine ? 1 : _builds[stateMachine];
+        Deploy(server, stateMachine);
         await Restart(server).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Stops all running servers at the same moment, and restarts all servers with a new state machine factory, as in
+    /// <see cref="Upgrade"/>. To replay the log with the new code, <see cref="Crash"/> them first.
+    /// </summary>
+    /// <remarks>A graceful stop leaves nothing to replay only if the kit has <c>snapshots: true</c>, as a real server has.</remarks>
+    protected Task UpgradeAll(Func<IStateMachine> stateMachine) => VirtualTime.Run(() =>
+    {
+        Time.BetweenMessages(Settle);
+        Time.BetweenMessages(() => _servers.Values.Where(server => server.Raft is not null).ToList().ForEach(server => server.Stop()));
+        Time.Await(() => _servers.Values.All(server => server.Raft is null), "all servers to stop", limit: null);
+        Time.BetweenMessages(() =>
+        {
+            foreach (var server in Servers)
+            {
+                _invariants.Forget(server);
+                Deploy(server, stateMachine);
+                StartServer(server);
+            }
+
+            Settle();
+        });
+    });
+
+    /// <summary>
+    /// Advances virtual time until a server's state machine has halted, and returns why. If its state has diverged, the spec expects that
+    /// from now on, and does not fail for it at its end.
+    /// </summary>
+    /// <remarks>A running cluster compares its states every 30 seconds, so the default waits for a minute.</remarks>
+    protected async Task<StateMachineFailure> AwaitHalt(ServerId server, TimeSpan? within = null)
+    {
+        var limit = within ?? 2 * StateDigests.Interval;
+        await Await(() => _servers[server].Status?.StateMachineFailure is not null, $"{server} to halt", limit).ConfigureAwait(false);
+        var failure = Status(server).StateMachineFailure!;
+        _expectsDivergence |= failure.IsDivergence;
+        return failure;
     }
 
     /// <summary>Blocks a server's state machine at its next command, until <see cref="ReleaseStateMachine"/>.</summary>
@@ -440,6 +477,13 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         }
 
         Scheduler.Thread.RunUntilIdle();
+    }
+
+    private void Deploy(ServerId server, Func<IStateMachine> stateMachine)
+    {
+        _builds.TryAdd(stateMachine, _builds.Count + 2);
+        _servers[server].Record.Factory = stateMachine;
+        _servers[server].Record.BuildId = stateMachine == _stateMachine ? 1 : _builds[stateMachine];
     }
 
     private void StartServer(ServerId server)
@@ -624,7 +668,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             check.Run();
         }
 
-        if (ComparesStates && _invariants.Divergence is { } divergence)
+        if (ComparesStates && !_expectsDivergence && _invariants.Divergence is { } divergence)
         {
             throw new RaftTestException(divergence);
         }

@@ -73,7 +73,8 @@ public static class RaftAdministration
 
     /// <summary>
     /// Makes all servers skip an entry that the state machine cannot apply (<see cref="RaftStatus.StateMachineFailure"/>). Replays and
-    /// members that join later also skip the entry. Throws like <see cref="ChangeMembersAsync"/>.
+    /// members that join later also skip the entry. If it is a digest, the servers keep the leader's changed state. Throws like
+    /// <see cref="ChangeMembersAsync"/>.
     /// </summary>
     /// <param name="client">A client of the cluster.</param>
     /// <param name="index">The entry's index. Every member must answer, and none may have applied this entry.</param>
@@ -96,6 +97,15 @@ public static class RaftAdministration
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(first.Value, nameof(first));
         return client.CallAsync(new ProposeRequest(new SkipEntry(first) { Covers = "" }), cancellationToken);
     }
+
+    /// <summary>
+    /// Lets the servers that have diverged (<see cref="RaftStatus.Divergence"/>) drop their states, and take the leader's. They do so after
+    /// the task has completed. Throws like <see cref="ChangeMembersAsync"/>.
+    /// </summary>
+    /// <param name="client">A client of the cluster.</param>
+    /// <param name="cancellationToken">Cancels the wait; the servers may still take the leader's state.</param>
+    public static Task ResyncAsync(this RaftClient client, CancellationToken cancellationToken = default) =>
+        client.CallAsync(new ProposeRequest(Resync.Instance), cancellationToken);
 
     /// <summary>Activates a version of the state machine. Throws like <see cref="ChangeMembersAsync"/>.</summary>
     /// <param name="client">A client of the cluster.</param>

@@ -1,9 +1,7 @@
 using Akka.Actor;
 using Akka.Util;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
-using AkkaRaft.Diagnostics;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 
@@ -131,10 +129,10 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Whether the server is replacing its last snapshot because it could not read the file for a follower.</summary>
     public bool IsSnapshotUnreadable { get; init; }
 
-    /// <summary>An entry that the state machine cannot apply; null if there is none.</summary>
+    /// <summary>An entry that the state machine cannot apply or reproduce; null if there is none.</summary>
     public StateMachineFailure? StateMachineFailure { get; init; }
 
-    /// <summary>A difference between the members' states; null if none is known.</summary>
+    /// <summary>The members whose states contradict a digest in the log; null if none is known.</summary>
     public StateDivergence? Divergence { get; init; }
 
     /// <summary>
@@ -198,80 +196,4 @@ public sealed record RaftStatus : ISurrogated
         public ISurrogated FromSurrogate(ActorSystem system) =>
             ProtoReader.ReadStatusReply(Wire.Proto.Status.Parser.ParseFrom(Bytes)).Status;
     }
-}
-
-/// <summary>
-/// An entry that the state machine cannot apply. The server keeps voting and replicating, and applies nothing from this entry on. Deploy
-/// code that can apply it, or call <see cref="RaftAdministration.SkipEntryAsync"/>.
-/// </summary>
-/// <param name="Index">The entry.</param>
-/// <param name="Error">The type and message of the exception, and the type of the command.</param>
-/// <param name="Servers">The servers that have reported a failure at this entry.</param>
-/// <param name="Members">The number of members in the cluster.</param>
-public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnlyList<ServerId> Servers, int Members) : IPipedResult
-{
-    /// <summary>The members that have applied the entry. If there are any, it cannot be skipped.</summary>
-    public IReadOnlyList<ServerId> AppliedBy { get; init; } = [];
-
-    /// <summary>
-    /// The options for the command that the advice names (<see cref="OperatorCommands.Options"/>). A client gets them too, because it
-    /// writes the text itself.
-    /// </summary>
-    internal string CommandOptions { get; init; } = "";
-
-    private string Advice
-    {
-        get
-        {
-            if (AppliedBy.Count > 0)
-            {
-                var members = string.Join(", ", AppliedBy);
-                return $"{members} applied it, so it cannot be skipped. Restart this server with the same build and settings";
-            }
-
-            var condition = Servers.Count < Members ? "If a member is down, start or remove it before a skip. " : "";
-            var skip = new OperatorCommands(CommandOptions).Quote($"skip {Index}");
-            return $"{condition}Deploy code that can apply the entry, or skip it with {skip}";
-        }
-    }
-
-    /// <inheritdoc />
-    public override string ToString() =>
-        $"the state machine has halted: it failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. {Advice}";
-
-    internal static StateMachineFailure Of(StateMachineHalted halt, OperatorCommands commands) =>
-        new(halt.Failure.Index, halt.Failure.Description + ExplanationOf(halt), halt.Servers, halt.Members)
-        {
-            AppliedBy = halt.AppliedBy,
-            CommandOptions = commands.Options,
-        };
-
-    private static string ExplanationOf(StateMachineHalted halt) => halt.Reason switch
-    {
-        HaltReason.WasApplied => ". It is not skipped automatically, because a client may have seen it succeed",
-        HaltReason.LeaderUnheard =>
-            ". It is not skipped automatically, because a client may have seen it succeed on a former leader that is down or has forgotten"
-            + " it. If a member is down, starting it may be enough",
-        _ when OutOfMemory.IsCauseOf(halt.Failure.Cause) => ". If the command is valid, restart the servers with more memory",
-        _ => "",
-    };
-}
-
-/// <summary>Servers have different states after applying the same entries.</summary>
-/// <param name="LastEqual">The last index at which the states were known to be equal, or 0.</param>
-/// <param name="FirstDifferent">The first index at which they were found to differ.</param>
-/// <param name="Servers">The servers that differ from the majority, or all compared servers if no majority agrees.</param>
-/// <param name="Majority">The voters whose states agree, if they form a majority; otherwise empty.</param>
-public sealed record StateDivergence(
-    LogIndex LastEqual, LogIndex FirstDifferent, IReadOnlyList<ServerId> Servers, IReadOnlyList<ServerId> Majority) : IPipedResult
-{
-    internal const string LikelyCauses =
-        "Likely causes: Random, DateTime.Now, Guid.NewGuid, the order of a Dictionary or HashSet, data that snapshots leave out, or a rule"
-        + " that changed without a new version";
-
-    /// <inheritdoc />
-    public override string ToString() => $"states diverged between entries {LastEqual} and {FirstDifferent}: " + (Majority.Count > 0
-        ? $"the state on {string.Join(", ", Servers)} differs from the majority ({string.Join(", ", Majority)}). {LikelyCauses}"
-            + ". If a member has started from an old disk, the majority may have lost writes, so keep the diverged server's data directory"
-        : $"no majority agrees among {string.Join(", ", Servers)}. {LikelyCauses}");
 }

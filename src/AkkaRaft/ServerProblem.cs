@@ -16,7 +16,7 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
 
     /// <summary>Whether commands fail or are at risk. That includes some warnings, for which a change of leader would not help.</summary>
     internal bool IsSevere => MakesUnhealthy
-        || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost or ProblemKind.Alarm;
+        || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.Alarm;
 
     /// <summary>
     /// A rank that orders problems from the mildest to the worst. Those that make a server unhealthy are declared in that order.
@@ -113,14 +113,11 @@ public enum ProblemKind
     /// <summary>The leader and a member have different values for Akka.Remote's <c>maximum-frame-size</c>.</summary>
     FrameSizesDiffer,
 
-    /// <summary>A command was skipped while a server that had applied it was away. A client may have seen it succeed.</summary>
-    CommandLost,
-
     /// <summary>
     /// An event has waited for its handler for <c>akka-raft.max-event-delay</c>, or the handler's backlog is half full. Only the leader
     /// reports it.
     /// </summary>
-    EventHandlerLags,
+    EventHandlerLags = 52,
 
     /// <summary>The state needs an operator (<c>AlarmOf</c>). The key-value store raises this over its quota.</summary>
     Alarm,
@@ -136,4 +133,10 @@ public enum ProblemKind
 
     /// <summary>A member runs a version of AkkaRaft with an older format. See <see cref="RaftStatus.Format"/>.</summary>
     MixedFormats,
+
+    /// <summary>The command of a timer has thrown, and the timer waits to try again.</summary>
+    TimerFails,
+
+    /// <summary>The leader's clock is more than a minute ahead of a majority's.</summary>
+    ClockAhead,
 }

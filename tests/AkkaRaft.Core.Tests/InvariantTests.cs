@@ -89,9 +89,29 @@ public class InvariantTests
             NoOp.Instance,
         ];
 
-        var hashes = payloads.Select(payload => new RaftLog([new LogEntry(I(1), T(1), payload)]).HashAt(I(1)));
+        var hashes = payloads.Select(payload => new RaftLog([new LogEntry(I(1), T(1), payload)]).HashAt(I(1), isOrdered: false));
 
         Assert.Equal<ulong>([0x17719c9ea6d73064, 0x057e20cc749aa448, 0x90c03658d5ec7749, 0x90c035ec15ec7709, 0xcbf29ce484222325], hashes);
+    }
+
+    [Theory]
+    [InlineData("""{"Amount":12}""", """{"Amount":21}""", 0)]
+    [InlineData("a", "b", 5000)]
+    public void A_follower_stops_if_a_probed_command_differs_only_in_order_or_at_its_end(string own, string other, int padding)
+    {
+        var scene = Scene.FollowerOf(S2, log: [1]);
+        scene.Receive(scene.Append(S2, 1, 1, [EntryOf(own)], commit: 2));
+        AppendEntries ProbeOf(string text) => scene.Append(S2, 2, scene.Server.CurrentTerm.Value, [], commit: 2) with
+        {
+            PrevLogHash = new RaftLog([EntryOf(text)], I(1), T(1)).HashAt(I(2), isOrdered: true),
+            IsHashOrdered = true,
+        };
+
+        scene.Receive(ProbeOf(own));
+
+        Assert.True(Assert.Throws<InvariantViolationException>(() => scene.Receive(ProbeOf(other))).IsLostWrite);
+
+        LogEntry EntryOf(string text) => new(I(2), scene.Server.CurrentTerm, Put(new string(' ', padding) + text));
     }
 
     [Fact]
@@ -141,5 +161,5 @@ public class InvariantTests
 
     private static Scene Restarted(Promise applied) => new(
         Disk(Members(3), term: 3, vote: null, 1, 2, 2),
-        stateMachine: new StateMachineProfile { Mark = new AppliedMark(1, applied.Index, LogIndex.Zero) { Committed = applied } });
+        stateMachine: new StateMachineProfile { Mark = new AppliedMark(1, applied.Index) { Committed = applied } });
 }

@@ -99,19 +99,23 @@ public class UnhealthyServerTests
         Report(scene, S2, HealthLevel.Unhealthy);
         Report(scene, S3, HealthLevel.Degraded);
 
-        scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true)).ShouldBe("to s3: timeout now, term 2");
+        Diverge(scene);
+        scene.Pass(scene.Server.Options.ElectionTimeoutMin.Milliseconds);
+        Report(scene, S2, HealthLevel.Unhealthy);
+        Report(scene, S3, HealthLevel.Degraded);
+
+        Assert.Equal(S3, Assert.Single(scene.HeartbeatTimeout().Sent<TimeoutNow>()).To);
     }
 
     [Fact]
-    public void A_diverged_leader_without_a_successor_refuses_commands_and_reads()
+    public void A_diverged_leader_without_a_successor_refuses_commands()
     {
         var scene = Scene.ReadyLeader();
         Report(scene, S2, HealthLevel.Unhealthy);
         Report(scene, S3, HealthLevel.Unhealthy);
-        scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true));
+        Diverge(scene);
 
         scene.Propose(1).ShouldBe("reject #1: Unhealthy, leader s1");
-        scene.Read(2).ShouldBe("reject #2: Unhealthy, leader s1");
     }
 
     [Fact]
@@ -242,4 +246,7 @@ public class UnhealthyServerTests
         {
             HealthLevel = health,
         });
+
+    private static void Diverge(Scene scene) =>
+        scene.Step(new ApplyThrew(scene.Now, Failure(scene.Server.LastApplied.Next.Value) with { Divergence = new(I(0), I(1), I(1)) }));
 }

@@ -19,8 +19,6 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
     private TimeSpan _nextProgress = ProgressEvery;
     private long _simulated;
     private int _done;
-    private int _lostCommand;
-    private int _endedEarly;
     private int _twice;
 
     /// <summary>Runs one seed. Tests replace it.</summary>
@@ -48,10 +46,8 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
             output.WriteLine($"Failed seeds: {string.Join(", ", _failed)}.");
         }
 
-        var clean = _done - _lostCommand - _endedEarly - _failed.Count;
-        output.WriteLine(
-            $"{_done} seeds from {line.First} on: {clean} clean, {_lostCommand} lost a command, {_endedEarly} ended early,"
-            + $" {_failed.Count} failed; {_twice} of them run twice.");
+        var clean = _done - _failed.Count;
+        output.WriteLine($"{_done} seeds from {line.First} on: {clean} clean, {_failed.Count} failed; {_twice} of them run twice.");
         return _failed.Count == 0;
     }
 
@@ -95,16 +91,6 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
             {
                 _firstFailure = report;
             }
-        }
-        else if (report.Statistics.Lost > 0)
-        {
-            _lostCommand++;
-            output.WriteLine($"Seed {seed} lost a command: it was not deterministic, and the leader that had answered was away.");
-        }
-        else if (report.Statistics.EndedAtKnownLimit > 0)
-        {
-            _endedEarly++;
-            output.WriteLine($"Seed {seed} ended early: a command was skipped after other code had shown its effect.");
         }
     }
 

@@ -58,14 +58,8 @@ internal static class Commands
             Failure.PrintTrace(trace, output);
         }
 
-        var outcome = report.Statistics switch
-        {
-            { Lost: > 0 } => "lost a command at a known limit",
-            { EndedAtKnownLimit: > 0 } => "ended early at a known limit",
-            _ => "clean",
-        };
         output.WriteLine(
-            $"Seed {settings.Seed}: {outcome}. {report.Servers} servers, {Duration.Text(report.EndedAt)} s, {report.Begun.Count} faults, "
+            $"Seed {settings.Seed}: clean. {report.Servers} servers, {Duration.Text(report.EndedAt)} s, {report.Begun.Count} faults, "
             + $"{report.Statistics.Steps} steps, {report.Statistics.Messages} messages ({report.Statistics.MessagesLost} lost), "
             + $"{report.Statistics.Operations} operations. "
             + $"Trace {trace.Hash()[..16]}, {trace.LineCount} lines.");

@@ -46,7 +46,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
     /// <summary>Appends the entries that are due. Call this after each input.</summary>
     public void AppendDue()
     {
-        if (state.Stop.Phase != StopPhase.None || state.Health.HasHalted)
+        if (state.Stop.Phase >= StopPhase.HandingOver || state.Health.HasHalted)
         {
             _clockCountedUpTo = null;
             return;

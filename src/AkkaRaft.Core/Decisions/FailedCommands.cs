@@ -12,26 +12,20 @@ namespace AkkaRaft.Core.Decisions;
 /// </summary>
 /// <remarks>
 /// Only leaders try a command whose outcome is unknown, and they answer at once. So the command can be skipped if no former leader has
-/// applied it, which each of them knows from its <see cref="AppliedMark"/>. A command of the current term has no former leaders.
+/// applied it, which each of them knows from its <see cref="AppliedMark"/>. A command of the current term has no former leaders. Without
+/// that proof, the state machine halts: the same build may have succeeded with another setting.
 /// </remarks>
 internal sealed class FailedCommands(ServerState state, ProgressTracker followers, IOwnEntries log)
 {
     /// <summary>Since when a former leader has not answered. It spans commands, so that a burst of them waits only once.</summary>
     private TimeSpan? _waitingSince;
 
-    private LogIndex _lastLossEntry;
-
-    /// <summary>Appends the skip of a failed command, and the record of a loss, if they are due. Call this after each input.</summary>
+    /// <summary>Appends the skip of a failed command, if it is due. Call this after each input.</summary>
     public void AppendDue()
     {
         if (state.Failures is { IsBlocked: true, IsKnownSuccess: false, Current: { } failure })
         {
             Decide(failure);
-        }
-
-        if (state.Machine.UpTo >= _lastLossEntry && state.Reports.TakeLoss() is { } loss && log.TryAppend(loss))
-        {
-            _lastLossEntry = state.Log.LastIndex;
         }
     }
 
@@ -53,26 +47,16 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
             return;
         }
 
-        var skip = new SkipEntry(failure.Index) { Error = failure.Error };
         var unheard = FormerLeaders(failure).Where(leader => !reports.Exists(report => Denies(report, leader))).ToList();
         if (unheard.Count == 0)
         {
             _waitingSince = null;
-            log.TryAppend(skip);
+            log.TryAppend(new SkipEntry(failure.Index) { Error = failure.Error });
             return;
         }
 
         _waitingSince ??= state.Now;
-        if (!AreAway(unheard, reports))
-        {
-            return;
-        }
-
-        if (unheard.TrueForAll(leader => MayPresumeFailure(leader, reports)))
-        {
-            log.TryAppend(skip with { IsPresumed = true });
-        }
-        else if (state.Now - _waitingSince >= state.Options.MaxApplyDelay)
+        if (state.Now - _waitingSince >= state.Options.MaxApplyDelay && AreAway(unheard, reports))
         {
             state.Failures.OnLeaderUnheard();
         }
@@ -101,20 +85,6 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         return followers.Peers
             .Where(peer => state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin)
             .All(peer => answers.Exists(report => report.From == peer.Id));
-    }
-
-    /// <summary>The same build throws at the same command, unless <c>Apply</c> depends on something else, such as a setting.</summary>
-    private bool MayPresumeFailure(FormerLeader leader, List<StateReport> reports)
-    {
-        // Without any mark, a restart would leave nothing to protect the last commands with, however long ago they succeeded.
-        if (state.Machine.Profile.ForgetsMark && state.Failures.IsFromBeforeStart)
-        {
-            return false;
-        }
-
-        var buildId = leader.NoOp.LeaderBuildId;
-        return buildId != 0
-            && reports.Exists(report => report.BuildId == buildId && report.FailedAt == state.Failures.FailedAt && report.MaySkip);
     }
 
     /// <summary>The leaders of the entry's term and of all later terms, except the current one.</summary>

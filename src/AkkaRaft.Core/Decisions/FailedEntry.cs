@@ -5,8 +5,9 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// Tracks the entry at which this server's state machine has thrown, in any role. Either a leader skips it (<see cref="FailedCommands"/>),
-/// or the state machine halts. A halted server keeps voting and replicating, and retries an entry that has succeeded before.
+/// Tracks the entry at which this server's state machine has thrown or diverged, in any role. Either a leader skips it
+/// (<see cref="FailedCommands"/>), or the state machine halts. A halted server keeps voting and replicating, and retries an entry that has
+/// succeeded before.
 /// </summary>
 internal sealed class FailedEntry(ServerState state)
 {
@@ -27,6 +28,9 @@ internal sealed class FailedEntry(ServerState state)
     public EntryFailure? Current { get; private set; }
 
     public LogIndex FailedAt => Current?.Index ?? LogIndex.Zero;
+
+    /// <summary>How the state contradicts a digest in the log; null if it does not, or if a skip or a snapshot is on its way.</summary>
+    public Divergence? Divergence => IsUnresolved ? Current!.Divergence : null;
 
     /// <summary>When the state machine first threw at the entry.</summary>
     public TimeSpan Since { get; private set; }
@@ -54,10 +58,8 @@ internal sealed class FailedEntry(ServerState state)
     /// <summary>Whether the state machine is rebuilding its state after an exception, or has only just finished.</summary>
     public bool IsRebuilding => Current is { NeedsRebuild: true } ? state.Now - Since < state.Options.HangTimeout : state.Now < _caughtUpBy;
 
-    public bool IsFromBeforeStart => FailedAt <= _lastIndexAtStart;
-
     /// <summary>Whether the entry is from before a recent start of this server. Other members may then be starting too.</summary>
-    public bool IsStarting => IsFromBeforeStart && state.Now - state.Term.StartedAt < 2 * state.Options.MaxApplyDelay;
+    public bool IsStarting => FailedAt <= _lastIndexAtStart && state.Now - state.Term.StartedAt < 2 * state.Options.MaxApplyDelay;
 
     private bool IsUnresolved => Current is not null && state.Skips.About(FailedAt) is null && state.Commits.Restoring.Count == 0;
 
@@ -111,11 +113,12 @@ internal sealed class FailedEntry(ServerState state)
     public void AskNow() => _nextExchange = TimeSpan.Zero;
 
     /// <summary>
-    /// Exchanges reports with the members at intervals, while there is a failure or an unrecorded loss. Call this after each input.
+    /// Exchanges reports with the members at intervals, while this server has failed or another has diverged.
+    /// Call this after each input.
     /// </summary>
     public void AskIfDue()
     {
-        var hasUpdates = IsUnresolved || state.Machine.Summary.UnrecordedLoss is not null;
+        var hasUpdates = IsUnresolved || state.Reports.HasDivergedMember;
         if (!hasUpdates || !state.DeadlineTimer.IsDueElseSet(_nextExchange))
         {
             return;
@@ -138,12 +141,12 @@ internal sealed class FailedEntry(ServerState state)
         }
     }
 
-    /// <summary>Retries a known success with exponential backoff, so that a transient fault heals.</summary>
+    /// <summary>Retries a known success with exponential backoff, so that a transient fault heals. A digest would only differ again.</summary>
     private void RetryIfDue()
     {
         // After a success, the state machine continues with all that it has. A former leader may have promised not to try some of that.
         var mayContinue = state.Commits.LastIssued <= state.Commits.ApplyLimit;
-        if (IsKnownSuccess && mayContinue && _lastThrownAt is { } thrownAt && state.Now - thrownAt >= _backoff)
+        if (IsKnownSuccess && mayContinue && Divergence is null && _lastThrownAt is { } thrownAt && state.Now - thrownAt >= _backoff)
         {
             _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, MaxBackoff.Ticks));
             _lastThrownAt = null;
@@ -153,10 +156,13 @@ internal sealed class FailedEntry(ServerState state)
 
     private bool HasFailed(ServerId member) => state.Reports.Of(member)?.FailedAt == FailedAt;
 
+    /// <summary>A member that has halted at a later digest may not have checked this one.</summary>
+    private bool HasApplied(ServerId member) => state.Reports.Of(member) is { Divergence: null } report && report.LastApplied >= FailedAt;
+
     private void Announce()
     {
         var members = state.OtherMembers.Append(state.Id).Order().ToList();
-        var appliedBy = members.FindAll(member => IsKnownSuccess && state.Reports.Of(member)?.LastApplied >= FailedAt);
+        var appliedBy = members.FindAll(member => IsKnownSuccess && HasApplied(member));
         var reasonIfUnknown = MaySkip ? HaltReason.LeaderUnheard : HaltReason.CannotSkip;
         var reason = IsKnownSuccess ? HaltReason.WasApplied : reasonIfUnknown;
         var halt = new StateMachineHalted(Current!, members.FindAll(HasFailed), members.Count, reason, appliedBy);

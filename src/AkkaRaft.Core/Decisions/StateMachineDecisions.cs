@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
@@ -7,9 +8,10 @@ namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
 /// A leader's decisions that need every member. Before an operator's skip, it checks that no member has applied the entry or will.
-/// Before it activates a version of the state machine, it checks that every member supports that version.
+/// Before it activates a version of the state machine, it checks that every member supports that version. An operator's
+/// <see cref="Resync"/> needs only the leader.
 /// </summary>
-internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
+internal sealed class StateMachineDecisions(ServerState state, ProgressTracker followers, IOwnEntries log)
 {
     private OpenDecision? _pending;
 
@@ -59,11 +61,11 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return null;
         }
 
-        // The entry has been skipped already, so the skip only ends the report of this loss and all earlier ones.
-        if (request.Decision is SkipEntry { Skipped: var index } && state.Machine.Summary.IsLost(index))
+        // This concerns only the members that have halted, so the others need not answer.
+        if (request.Decision is Resync)
         {
             _pending = null;
-            return new Proposal(request.Request, new CommandsLost(LogIndex.Zero, index) { IsAccepted = true }, Forwarded: true);
+            return ProposalOfResync(request);
         }
 
         var silent = state.OtherMembers.Where(member => Reports.Of(member, round) is null).ToList();
@@ -76,6 +78,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         if (state.Failures is { IsKnownSuccess: true, IsBlocked: false })
         {
             return null;
+        }
+
+        // A member without data cannot answer, and gets no snapshot from a leader that has diverged.
+        if (state.Health.HasDiverged && request.Decision is SkipEntry)
+        {
+            silent.RemoveAll(member => followers.Of(member) is { MatchIndex.Value: 0, Contact.HasAnswered: true });
         }
 
         _pending = null;
@@ -155,12 +163,41 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
     }
 
+    private Proposal? ProposalOfResync(SubmitAdminEntry request)
+    {
+        if (ObjectionToResync() is { } why)
+        {
+            state.Reject(request.Request, RejectionReason.InvalidChange, why);
+            return null;
+        }
+
+        return new Proposal(request.Request, request.Decision, Forwarded: true);
+    }
+
+    private string? ObjectionToResync()
+    {
+        if (state.Configuration.Format < ClusterFormat.Digests)
+        {
+            return $"the cluster has format {state.Configuration.Format}, and a resync needs {ClusterFormat.Digests}: upgrade all members";
+        }
+
+        if (state.Failures.HasHalted)
+        {
+            return $"the leader {state.Id} has halted at entry {state.Failures.FailedAt} too. Start a member that has the right state,"
+                + " and promote it if it is a learner";
+        }
+
+        return state.Machine.Profile.TakesSnapshots ? null : "the leader takes no snapshots, so it cannot send its state";
+    }
+
     private bool AgreesToSkip(ServerId member) =>
         Reports.Of(member) is { } report && ObjectionToSkip(state.Failures.FailedAt, report) is null;
 
-    /// <summary>Returns the first member's objection to a decision, or null. Call this only when every member has reported.</summary>
+    /// <summary>Returns the first member's objection to a decision, or null. Call this only when the members have reported.</summary>
     private string? FirstObjection(EntryPayload decision) =>
-        state.Configuration.Members.Select(member => ObjectionTo(decision, Reports.Of(member)!)).OfType<string>().FirstOrDefault();
+        state.Configuration.Members
+            .Select(member => Reports.Of(member) is { } report ? ObjectionTo(decision, report) : null)
+            .FirstOrDefault(objection => objection is not null);
 
     private string? ObjectionTo(EntryPayload decision, StateReport report) => decision switch
     {
@@ -173,6 +210,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     {
         var hasNoOutcome = state.Failures.FailedAt == entry && !state.Failures.IsKnownSuccess;
         if (hasNoOutcome && report.Term == state.CurrentTerm && Reports.WillNotTry(report, entry))
+        {
+            return null;
+        }
+
+        // A member that lags, or has halted at another digest, takes the leader's state after the skip if it needs to.
+        if (state.Health.HasDiverged && state.Failures.FailedAt == entry && (report.LastApplied < entry || report.Divergence is not null))
         {
             return null;
         }

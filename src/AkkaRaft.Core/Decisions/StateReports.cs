@@ -1,5 +1,4 @@
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
@@ -12,7 +11,6 @@ internal sealed class StateReports(ServerState state)
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<ServerId, ReceivedReport> _received = [];
-    private CommandsLost? _reportedLoss;
 
     public long Round { get; private set; }
 
@@ -21,6 +19,9 @@ internal sealed class StateReports(ServerState state)
 
     /// <summary>The other members' reports of this round and the one before. A member that is down drops out of these.</summary>
     public IEnumerable<StateReport> Recent => state.OtherMembers.Select(member => Of(member, since: Round - 1)).OfType<StateReport>();
+
+    /// <summary>Whether another member has lately reported that its state has diverged.</summary>
+    public bool HasDivergedMember { get; private set; }
 
     /// <summary>Returns a member's latest report, or null if none has arrived since the given round began.</summary>
     public StateReport? Of(ServerId member, long since = 0)
@@ -44,23 +45,19 @@ internal sealed class StateReports(ServerState state)
         {
             CommitIndex = state.Commits.CommitIndex,
             Term = state.CurrentTerm,
-            BuildId = machine.Profile.BuildId,
             MarkId = machine.Profile.Mark.Id,
-            EverApplied = machine.EverApplied,
-            LastSkipped = machine.LastSkipped,
+            LastAppliedTerm = machine.UpTo >= state.Log.LastIncludedIndex ? state.Log.TermAt(machine.UpTo) : Term.Zero,
+            LastSkipped = LogIndex.Max(machine.Summary.LastSkipped, state.Skips.LastSkipped),
             LeaderApplied = machine.LeaderApplied,
             LastIssued = state.Commits.LastIssued,
-            MaySkip = state.Failures.MaySkip,
             IsBlocked = state.Failures.IsBlocked,
-            UnrecordedLoss = machine.Summary.UnrecordedLoss,
+            Divergence = state.Failures.Divergence,
         };
     }
 
     /// <summary>Returns the reports of a server whose state machine has ended, so that nobody has to wait for its return.</summary>
     public IEnumerable<StateReport> Last(AppliedMark mark) => state.OtherMembers.Select(member => To(member, wantsReply: false) with
     {
-        EverApplied = LogIndex.Max(mark.Applied, state.Machine.EverApplied),
-        LastSkipped = LogIndex.Max(mark.Skipped, state.Machine.LastSkipped),
         LeaderApplied = LogIndex.Max(mark.Applied, state.Machine.LeaderApplied),
         LastIssued = LogIndex.Zero,
     });
@@ -73,18 +70,11 @@ internal sealed class StateReports(ServerState state)
         return report.LastIssued < entry || staysBlocked;
     }
 
-    /// <summary>Returns a loss that a member or this server has found, or null. A member repeats it until the log has it.</summary>
-    public CommandsLost? TakeLoss()
-    {
-        var loss = _reportedLoss ?? state.Machine.Summary.UnrecordedLoss;
-        _reportedLoss = null;
-        return loss is not null && state.Machine.Summary.IsUnreported(loss) ? loss : null;
-    }
-
     /// <summary>Begins a round: sends this server's report to all members, and asks for theirs.</summary>
     public void Exchange()
     {
         Round++;
+        NoteDivergedMembers();
         foreach (var member in state.OtherMembers)
         {
             state.Emit(new SendReport(To(member, wantsReply: true)));
@@ -105,19 +95,17 @@ internal sealed class StateReports(ServerState state)
         }
 
         _received[report.From] = new ReceivedReport(report, Round);
-
-        // A member whose snapshot has the command stops before its state machine can find the loss. Its mark shows that loss anyway.
-        var loss = report.UnrecordedLoss ?? new CommandsLost(report.LastSkipped.Next, report.EverApplied);
-        if (state.Machine.Summary.IsUnreported(loss))
-        {
-            _reportedLoss = loss with { IsAccepted = false };
-        }
-
+        NoteDivergedMembers();
         if (report.WantsReply)
         {
             state.Emit(new SendReport(To(report.From, wantsReply: false)));
         }
     }
+
+    /// <summary>Forgets a report that is known to be out of date.</summary>
+    public void Forget(ServerId member) => _received.Remove(member);
+
+    private void NoteDivergedMembers() => HasDivergedMember = Recent.Any(report => report.Divergence is not null);
 
     private sealed record ReceivedReport(StateReport Report, long Round);
 }

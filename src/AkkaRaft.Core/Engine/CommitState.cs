@@ -11,8 +11,8 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     private readonly List<SnapshotMetadata> _restoring = [];
     private readonly List<ReadAtIndex> _waiting = [];
 
-    /// <summary>The index of the snapshot that the state machine started from.</summary>
-    private LogIndex _applyBase = commitIndex;
+    /// <summary>The index of the snapshot that the state machine started from. It has applied only the later entries itself.</summary>
+    public LogIndex ApplyBase { get; private set; } = commitIndex;
 
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
@@ -85,7 +85,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void Rebuild(RebuildRequested wanted, LogCompactor snapshots)
     {
         // A snapshot from the leader is already on its way to the state machine.
-        if (wanted.UpTo < _applyBase)
+        if (wanted.UpTo < ApplyBase)
         {
             return;
         }
@@ -110,15 +110,13 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     private void OnDecided(SkipDecision decision)
     {
-        // This server has applied the entry, and may have to stop because of that. The leader must learn of the loss first.
-        if (decision.Entry.IsPresumed && decision.Skipped > state.Machine.LastSkipped && decision.Skipped <= state.Machine.EverApplied)
+        if (decision.Skipped > ApplyBase && decision.Skipped <= LastIssued)
         {
-            state.Reports.Exchange();
-        }
-
-        if (decision.Skipped > _applyBase && decision.Skipped <= LastIssued)
-        {
-            state.Emit(EffectOf(decision));
+            // A digest changes nothing, so a skip does not wait for the members that are about to pass it. They may even have trimmed it.
+            var isDigest = state.Log.HasEntry(decision.Skipped)
+                ? state.Log[decision.Skipped].Payload is DigestEntry
+                : decision.Entry.Error is null;
+            state.Emit(EffectOf(decision) with { IsOfDigest = isDigest });
         }
     }
 
@@ -142,10 +140,16 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public void CommitSnapshot(SnapshotMetadata snapshot)
     {
-        CommitIndex = snapshot.LastIncludedIndex;
-        LastIssued = CommitIndex;
-        _applyBase = CommitIndex;
-        LastOutcome = CommitIndex;
+        // A server that has diverged takes a snapshot of entries that it has. Later ones already wait in its state machine.
+        ApplyBase = snapshot.LastIncludedIndex;
+        if (ApplyBase > LastIssued)
+        {
+            LastIssued = ApplyBase;
+            state.Checks.OnReplaced();
+        }
+
+        CommitIndex = LogIndex.Max(CommitIndex, ApplyBase);
+        LastOutcome = LogIndex.Max(LastOutcome, ApplyBase);
 
         // The leader may have committed far more during the transfer, and the chunks do not say how much.
         IsLeaderCommitRecent = false;
@@ -219,17 +223,17 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             var entry = state.Log[first + i];
             requests[i] = proposers?.RemoveRequest(entry);
             entries[i] = ToApply(entry);
+            state.Checks.OnIssued(entry);
         }
 
-        return new Apply(entries, requests);
+        return new Apply(entries, requests) { LastDigest = state.Checks.LastDigest };
     }
 
     private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
         ? entry with { Payload = SkippedPayload.InPlaceOf(entry.Payload, EffectOf(decision)) }
         : entry;
 
-    private static ApplySkip EffectOf(SkipDecision decision) =>
-        new(decision.Skipped, decision.Entry.Error) { IsPresumed = decision.Entry.IsPresumed };
+    private static ApplySkip EffectOf(SkipDecision decision) => new(decision.Skipped, decision.Entry.Error);
 
     private readonly record struct ReadAtIndex(LogIndex Index, WaitingRead Read);
 }

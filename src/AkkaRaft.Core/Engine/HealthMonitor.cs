@@ -20,7 +20,7 @@ internal sealed class HealthMonitor(ServerState state)
 
     public bool IsRebuilding => state.Failures.IsRebuilding;
 
-    public bool HasDiverged { get; set; }
+    public bool HasDiverged => state.Failures.Current?.Divergence is not null;
 
     public bool IsDraining { get; set; }
 
@@ -33,7 +33,7 @@ internal sealed class HealthMonitor(ServerState state)
         When(state.Writes.HasStalled, UnhealthyReasons.JournalStalled)
         | When(state.Writes.DiskIsFull, UnhealthyReasons.DiskFull)
         | When(state.Commits.Backlog.Delay >= state.Options.MaxApplyDelay, UnhealthyReasons.ApplyLagging)
-        | When(HasHalted, UnhealthyReasons.StateMachineHalted)
+        | When(HasHalted && !HasDiverged, UnhealthyReasons.StateMachineHalted)
         | When(HasDiverged, UnhealthyReasons.Diverged)
         | When(IsRemoved, UnhealthyReasons.Removed)
         | When(state.History.OlderHistory is not null, UnhealthyReasons.SecondCluster);
@@ -61,13 +61,13 @@ internal sealed class HealthMonitor(ServerState state)
         get
         {
             var reasons = Reasons;
-            if ((reasons & (UnhealthyReasons.Diverged | UnhealthyReasons.Removed | UnhealthyReasons.SecondCluster)) != 0)
+            if ((reasons & (UnhealthyReasons.Removed | UnhealthyReasons.SecondCluster)) != 0)
             {
                 return false;
             }
 
-            // Other members have applied the entry at which this one has halted.
-            if (state.Term.Role != RaftRole.Leader && state.Failures.Halt is { AppliedBy.Count: > 0 })
+            // Other members may have applied the entry at which this one has halted.
+            if (state.Term.Role != RaftRole.Leader && (HasDiverged || state.Failures.Halt is { AppliedBy.Count: > 0 }))
             {
                 return false;
             }
@@ -169,7 +169,7 @@ internal sealed class HealthMonitor(ServerState state)
     {
         UnhealthyReasons.SecondCluster => "its cluster was formed next to an older one, and has stopped",
         UnhealthyReasons.Removed => "it was removed",
-        UnhealthyReasons.Diverged => "its state differs from the majority's",
+        UnhealthyReasons.Diverged => "its state differs from the one that clients were answered from",
         UnhealthyReasons.StateMachineHalted => "its state machine has halted",
         UnhealthyReasons.ApplyLagging => "its state machine is not keeping up",
         UnhealthyReasons.DiskFull => "its disk is full",

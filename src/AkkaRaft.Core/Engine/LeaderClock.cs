@@ -3,9 +3,9 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>
-/// The time that a leader puts into its entries. This is its own clock, unless the log already has a later time. The time then continues
-/// from there, a little slower than real time, until its own clock has caught up. So timers keep firing under a leader whose clock is
-/// behind, and one wrong clock does not shift the cluster's time permanently.
+/// The time that a leader puts into its entries. This is its own clock, as far as <see cref="PeerClocks"/> allows, unless the log
+/// already has a later time. The time then continues from there, a little slower than real time, until the clock has caught up. So timers
+/// keep firing under a leader whose clock is behind.
 /// </summary>
 internal sealed class LeaderClock
 {

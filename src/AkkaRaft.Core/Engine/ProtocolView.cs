@@ -180,14 +180,31 @@ internal sealed class ProtocolView(
     /// </summary>
     public HandlerProgress? OverloadedHandler => state.Machine.OverloadedHandler;
 
-    /// <summary>How far this server's wall clock was behind the replicated time at the last input; zero if it was not.</summary>
+    /// <summary>How far this server's wall clock was behind the time for an entry at the last input; negative if it was ahead.</summary>
     public TimeSpan ClockLag => state.Machine.EntryTime - state.Machine.UtcNow;
+
+    /// <summary>The last digest that the state machine has computed for a comparison, or null.</summary>
+    public StateDigested? Digest => state.Machine.Digest;
+
+    /// <summary>The recent reports of the members whose states have diverged, this server's included.</summary>
+    public IReadOnlyList<StateReport> DivergedMembers => state.Reports.HasDivergedMember || state.Health.HasDiverged
+        ? [.. state.Reports.Recent.Append(state.Reports.Of(Id)!).Where(report => report.Divergence is not null)]
+        : [];
+
+    /// <summary>Whether this is a leader, and a member runs another build.</summary>
+    public bool HasMixedBuilds => server.Role is LeaderState leader && leader.Followers.Peers.Any(peer => peer.Contact.HasOtherBuild);
+
+    /// <summary>Whether a graceful shutdown has given up on its snapshot, so that the next start must replay commands.</summary>
+    public bool StopsWithoutSnapshot => state.Stop.HasGivenUpSnapshot;
 
     /// <summary>How far a graceful shutdown has come.</summary>
     public StopPhase StopPhase => state.Stop.Phase;
 
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => state.Log.HasEntry(index) ? state.Log[index] : null;
+
+    /// <summary>The least time between two scans of the whole state.</summary>
+    public TimeSpan StateScanInterval => snapshots.StateScanInterval;
 
     /// <summary>Returns the committed decision to skip an entry of the log, or null.</summary>
     public SkipEntry? DecisionAbout(LogIndex index) =>

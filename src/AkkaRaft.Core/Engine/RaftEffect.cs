@@ -27,7 +27,11 @@ internal sealed record Send(RaftMessage Message) : RaftEffect;
 /// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="SkippedPayload"/>.
 /// </param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
-internal sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<IRequest?> Requests) : RaftEffect;
+internal sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<IRequest?> Requests) : RaftEffect
+{
+    /// <summary>The last digest that is known to be committed. It may come after these entries.</summary>
+    public DigestPosition LastDigest { get; init; }
+}
 
 /// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>
 internal sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
@@ -95,8 +99,8 @@ internal sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Ke
 /// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
 internal sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
 {
-    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
-    public bool IsPresumed { get; init; }
+    /// <summary>Whether the entry is a digest, so that there is nothing to undo if it has been applied.</summary>
+    public bool IsOfDigest { get; init; }
 }
 
 /// <summary>Try an entry again that has thrown here and succeeded before. Pass this to <see cref="Applier{TAnswer}.Retry"/>.</summary>
@@ -132,7 +136,7 @@ internal enum HaltReason
     /// <summary>A leader has applied the entry, now or in an earlier run.</summary>
     WasApplied,
 
-    /// <summary>A former leader may have applied the entry. It is away or has forgotten, and its code proves nothing.</summary>
+    /// <summary>A former leader may have applied the entry. It is away or has forgotten.</summary>
     LeaderUnheard,
 }
 

@@ -124,7 +124,7 @@ internal sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Sn
 
 // Commands that throw, and versions of the state machine.
 
-/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a skip or a retry.</summary>
+/// <summary>The state machine has failed at the entry after the last applied one, and waits for a skip or a retry.</summary>
 internal sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
 
 /// <summary>The state can no longer be trusted, and the state machine waits for a <see cref="RebuildState"/>.</summary>
@@ -134,12 +134,15 @@ internal sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInpu
 /// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
 internal sealed record RebuildRequested(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
 
+/// <summary>The digest of the state at a <see cref="CompareStates"/> entry; null if it could not be computed.</summary>
+internal sealed record StateDigested(TimeSpan Now, LogIndex Index, string? Digest) : RaftInput(Now);
+
 /// <summary>A member's report on its state machine has arrived.</summary>
 internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
 
 /// <summary>
-/// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateVersion"/>. The leader appends it once every member has agreed. It
-/// is never forwarded.
+/// An operator requests a <see cref="SkipEntry"/>, <see cref="ActivateVersion"/> or <see cref="Resync"/>. The leader appends it after its
+/// checks. It is never forwarded.
 /// </summary>
 internal sealed record SubmitAdminEntry(TimeSpan Now, IRequest Request, EntryPayload Decision) : RaftInput(Now);
 
@@ -150,9 +153,6 @@ internal sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput
 
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
-
-/// <summary>The state differs from that of a majority, or agrees with it again. See <see cref="UnhealthyReasons.Diverged"/>.</summary>
-internal sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
 /// <summary>
 /// An operator forms a new cluster without some members, which join later. Ignored if <see cref="ProtocolView.WhyNotFormWithout"/> returns
@@ -169,7 +169,7 @@ internal sealed record RequestOverdue(TimeSpan Now, TimeSpan? Since) : RaftInput
 /// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>
 internal sealed record Draining(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>Begins a graceful shutdown. Watch <see cref="ProtocolView.StopPhase"/>, and pass on no further requests.</summary>
+/// <summary>Begins a graceful shutdown. Watch <see cref="ProtocolView.StopPhase"/>, and pass on no requests from the handover on.</summary>
 internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 
 // Regions.

@@ -2,6 +2,7 @@ using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Roles;
 using AkkaRaft.Core.Snapshots;
 
@@ -107,7 +108,7 @@ internal sealed class RaftServer
         var newRole = NoteRoleChange();
         (Role as LeaderState)?.AppendOwnEntries();
         _state.Failures.AskIfDue();
-        _state.Stop.Continue(isTransferring: Role is LeaderState { IsTransferring: true } or FollowerState { Transfer: not null });
+        _state.Stop.Continue(Role, _snapshots);
         AssertInvariants(before);
         return DrainEffects(newRole);
     }
@@ -163,6 +164,7 @@ internal sealed class RaftServer
     {
         var candidate = BeginCampaign(RaftRole.Candidate);
         _state.SetTermAndVote(_state.CurrentTerm.Next, _state.Id);
+        _state.Machine.Clocks.Clear();
         candidate.RequestVotes(isTransfer);
     }
 
@@ -262,15 +264,14 @@ internal sealed class RaftServer
             case Draining:
                 _state.Health.IsDraining = true;
                 break;
-            case DivergenceChanged changed:
-                _state.Health.HasDiverged = changed.HasDiverged;
-                Role.Handle(input);
+            case StateDigested digest:
+                _state.Machine.OnDigested(digest);
                 break;
             case RequestOverdue overdue:
                 _state.Commits.Backlog.OnOverdue(overdue.Since);
                 break;
             case ApplyThrew failed:
-                _state.Failures.OnFailed(failed.Failure);
+                OnFailed(failed.Failure);
                 Role.Handle(input);
                 break;
             case RebuildRequested wanted:
@@ -346,6 +347,15 @@ internal sealed class RaftServer
         if (wasWritingVote && !_state.IsWritingVote && _state.Term is { Role: RaftRole.Follower, Leader: null })
         {
             _state.Timer.Reset();
+        }
+    }
+
+    private void OnFailed(EntryFailure failure)
+    {
+        _state.Failures.OnFailed(failure);
+        if (failure.Divergence is not null)
+        {
+            _snapshots.DropPending();
         }
     }
 

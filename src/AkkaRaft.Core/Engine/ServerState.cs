@@ -38,6 +38,7 @@ internal sealed class ServerState
         Reports = new StateReports(this);
         Failures = new FailedEntry(this);
         Stop = new GracefulShutdown(this);
+        Checks = new PendingChecks(this);
         foreach (var entry in entries)
         {
             Track(entry);
@@ -68,6 +69,8 @@ internal sealed class ServerState
 
     public SkipDecisions Skips { get; } = new();
 
+    public LoggedDigests Digests { get; } = new();
+
     public DurableWrites Writes { get; }
 
     public CommitState Commits { get; }
@@ -85,6 +88,8 @@ internal sealed class ServerState
     public StateReports Reports { get; }
 
     public FailedEntry Failures { get; }
+
+    public PendingChecks Checks { get; }
 
     public GracefulShutdown Stop { get; }
 
@@ -213,6 +218,7 @@ internal sealed class ServerState
         Log.CutFrom(index);
         Configurations.CutFrom(index);
         Skips.CutFrom(index);
+        Digests.CutFrom(index);
         Writes.CutFrom(index);
     }
 
@@ -223,6 +229,7 @@ internal sealed class ServerState
             Log.TrimTo(index);
             Configurations.TrimTo(index);
             Skips.TrimTo(index);
+            Digests.TrimTo(index);
         }
     }
 
@@ -295,6 +302,14 @@ internal sealed class ServerState
         else if (entry.Payload is SkipEntry skip)
         {
             Skips.Add(entry.Index, skip);
+        }
+        else if (entry.Payload is CompareStates)
+        {
+            Digests.LastComparison = entry.Index;
+        }
+        else if (entry.Payload is DigestEntry digest)
+        {
+            Digests.Add(entry.Index, digest);
         }
     }
 }

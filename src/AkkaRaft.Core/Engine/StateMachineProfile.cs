@@ -12,9 +12,6 @@ internal sealed record StateMachineProfile
     /// <summary>The mark that the server has found at its start.</summary>
     public AppliedMark Mark { get; init; }
 
-    /// <summary>Whether the server has no place for its mark, so that each start finds a new one.</summary>
-    public bool ForgetsMark { get; init; }
-
     /// <summary>
     /// Whether a leader may skip a command that throws. If not, every exception halts the state machine.
     /// </summary>
@@ -34,6 +31,18 @@ internal sealed record StateMachineProfile
 
     /// <summary>The latest <see cref="ClusterFormat"/> that this server may give its cluster, if all other members read it.</summary>
     public int MaxFormat { get; init; } = ClusterFormat.Base;
+
+    /// <summary>The least time between two comparisons of the state; null if the state machine has no digest.</summary>
+    public TimeSpan? ComparisonInterval { get; init; }
+
+    /// <summary>Whether the state machine keeps its own digest, so that a comparison does not read the whole state.</summary>
+    public bool HasCheapDigest { get; init; }
+
+    /// <inheritdoc cref="Log.DigestEntry.Version" />
+    public int DigestVersion { get; init; }
+
+    /// <summary>Whether the state machine supports snapshots, and the server has a place for them.</summary>
+    public bool TakesSnapshots { get; init; }
 
     /// <summary>Whether commands need <see cref="Log.LogEntry.Time"/>.</summary>
     public bool UsesTime { get; init; }

@@ -24,22 +24,34 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The server's wall clock at the current input.</summary>
     public DateTime UtcNow { get; set; }
 
+    /// <summary>Whether a majority's clocks disagree with this leader's.</summary>
+    public bool DoubtsClock => Clocks.Bound(UtcNow) != UtcNow;
+
     /// <summary>The time for a new entry.</summary>
-    public DateTime EntryTime => _clock.Read(UtcNow, state.Now);
+    public DateTime EntryTime => _clock.Read(Clocks.Bound(UtcNow), state.Now);
 
     /// <summary>The first handler whose backlog has reached the limit, or null.</summary>
     public HandlerProgress? OverloadedHandler { get; private set; }
-
-    /// <summary>The last entry that this server has applied or skipped, in this run or an earlier one.</summary>
-    public LogIndex EverApplied => LogIndex.Max(profile.Mark.Applied, state.Commits.LastApplied);
 
     /// <summary>
     /// The last entry that a leader is known to have applied or skipped. A follower may still lack those skips.
     /// </summary>
     public LogIndex LeaderApplied => LogIndex.Max(state.Commits.LastOutcome, LogIndex.Max(profile.Mark.Applied, state.LeaderApplied));
 
-    /// <summary>The last entry that this server has skipped, in this run or an earlier one.</summary>
-    public LogIndex LastSkipped { get; private set; } = profile.Mark.Skipped;
+    /// <summary>When the state machine last reached a comparison; null if it has not since the start.</summary>
+    public TimeSpan? ComparedAt { get; private set; }
+
+    /// <summary>The last digest that it has computed, or null.</summary>
+    public StateDigested? Digest { get; private set; }
+
+    /// <summary>How long that digest took.</summary>
+    public TimeSpan DigestTime { get; private set; }
+
+    /// <summary>The wall clock for a message to a leader or a candidate. A state machine that does not use the time sends none.</summary>
+    public DateTime ClockToSend => profile.UsesTime ? UtcNow : default;
+
+    /// <summary>The wall clocks of the other members.</summary>
+    public PeerClocks Clocks { get; } = new(state);
 
     public bool IsOtherBuild(long buildId) => buildId != profile.BuildId && buildId != 0;
 
@@ -62,12 +74,22 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     public void OnApplied(Applied applied)
     {
         UpTo = applied.UpTo;
+        if (applied.State.LastCompared > Summary.LastCompared)
+        {
+            ComparedAt = state.Now;
+        }
+
         Summary = applied.State;
-        LastSkipped = LogIndex.Max(LastSkipped, Summary.LastSkipped);
         _clock.Observe(Summary.Now, state.Now);
         OverloadedHandler = Summary.Handlers.Count == 0
             ? null
             : Summary.Handlers.FirstOrDefault(handler => handler.BacklogBytes >= profile.MaxEventBacklogBytes);
+    }
+
+    public void OnDigested(StateDigested digest)
+    {
+        Digest = digest;
+        DigestTime = state.Now - ComparedAt ?? TimeSpan.Zero;
     }
 
     /// <summary>Whether an entry can run code that needs the time. A migration may start timers.</summary>

@@ -18,6 +18,9 @@ internal sealed class LeadershipTransfer(ServerState state, ServerId target, IRe
     /// <inheritdoc cref="TransferLeadership.IsOptional" />
     public bool IsOptional { get; init; }
 
+    /// <summary>Whether the leader appends a last digest before it asks the target.</summary>
+    public bool AwaitsDigest { get; set; }
+
     public bool IsAsked { get; private set; }
 
     public IReadOnlyList<Proposal> HeldBack => _heldBack;

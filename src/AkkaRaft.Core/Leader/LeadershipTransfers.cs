@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 
@@ -6,16 +7,23 @@ namespace AkkaRaft.Core.Leader;
 /// <summary>Leadership transfer (dissertation, section 3.10): brings the target up to date, then sends it TimeoutNow.</summary>
 /// <remarks>
 /// During a deployment, leadership stays with the leader's code for as long as it can. A leader with the new code might apply a command
-/// that the old code cannot, and the members that still run the old code would have to wait for their turn.
+/// that the old code cannot, and the members that still run the old code would have to wait for their turn. Before a
+/// transfer that it was asked for, the leader puts its digest into the log, so that a successor with another state halts.
 /// </remarks>
 internal sealed class LeadershipTransfers(
-    ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak)
+    ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak,
+    Comparisons comparisons)
 {
     private readonly TimeSpan _electedAt = state.RunningTime;
     private TimeSpan _since = state.Now;
     private TimeSpan _nextAttemptIfUnhealthy;
 
+    /// <summary>The request that waits for the digest, or null. Proposals are not held back for it.</summary>
+    private TransferLeadership? _waiting;
+
     public LeadershipTransfer? Current { get; private set; }
+
+    public bool IsInProgress => Current is not null || _waiting is not null;
 
     public bool HasSentTimeoutNow { get; private set; }
 
@@ -24,10 +32,12 @@ internal sealed class LeadershipTransfers(
         RespondingVoters().Any() && !RespondingVoters().Any(peer => state.Health.IsWorseThan(peer.Contact.HealthLevel));
 
     /// <summary>Whether an automatic transfer may start now. Attempts are rate-limited, because each one delays proposals.</summary>
-    private bool MayBeginUnasked => Current is null && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
+    private bool MayBeginUnasked => !IsInProgress && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
         && state.Now - _since >= 10 * state.Options.ElectionTimeoutMax;
 
-    public void OnRequest(TransferLeadership transfer)
+    /// <param name="transfer">The request.</param>
+    /// <param name="isRecorded">Whether the leader has just recorded its digest, or has tried to.</param>
+    public void OnRequest(TransferLeadership transfer, bool isRecorded = false)
     {
         var target = transfer.Target ?? PreferredTarget()?.Id;
         if (target == state.Id)
@@ -38,6 +48,10 @@ internal sealed class LeadershipTransfers(
         else if (Current is { } other)
         {
             Refuse($"a leadership transfer to {other.Target} is in progress");
+        }
+        else if (_waiting is not null)
+        {
+            Refuse("another leadership transfer is about to begin");
         }
         else if (target is not { } id)
         {
@@ -59,6 +73,10 @@ internal sealed class LeadershipTransfers(
         {
             Refuse($"the latest commands have all failed, and {id} may have been the cause");
         }
+        else if (!isRecorded && comparisons.Hurry())
+        {
+            _waiting = transfer;
+        }
         else
         {
             Begin(id, transfer.Request, transfer.IsOptional);
@@ -67,14 +85,56 @@ internal sealed class LeadershipTransfers(
         void Refuse(string why) => state.Reject(transfer.Request, RejectionReason.TransferFailed, why);
     }
 
+    /// <summary>Goes on with a transfer whose digest is now in the log. Call this after each input.</summary>
+    public void ContinueIfRecorded()
+    {
+        if (comparisons.IsUrgent)
+        {
+            return;
+        }
+
+        if (_waiting is { } transfer)
+        {
+            _waiting = null;
+            OnRequest(transfer, isRecorded: true);
+        }
+        else if (Current is { AwaitsDigest: true } current)
+        {
+            current.AwaitsDigest = false;
+            CatchUp(current);
+        }
+    }
+
+    /// <summary>Ends a transfer that has not begun, because this server no longer leads.</summary>
+    public void Abandon()
+    {
+        if (_waiting is { Request: { } request } transfer)
+        {
+            state.ForwardOrReject(request, transfer.Forwarded);
+        }
+    }
+
     public void Begin(ServerId target, IRequest? request, bool isOptional = false)
     {
         Current = new LeadershipTransfer(state, target, request) { IsOptional = isOptional };
         _since = state.Now;
-        if (progress.Of(target) is { } peer)
+
+        // Other code may give other results for the last few commands too. Those are checked only if no further ones are let in.
+        Current.AwaitsDigest = progress.Of(target) is { Contact.HasOtherBuild: true } && comparisons.IsQuick;
+        if (Current.AwaitsDigest && !comparisons.Hurry())
+        {
+            Current.AwaitsDigest = false;
+        }
+
+        CatchUp(Current);
+    }
+
+    private void CatchUp(LeadershipTransfer transfer)
+    {
+        if (progress.Of(transfer.Target) is { } peer)
         {
             replicator.SendEntries(peer);
-            AskTargetIfCaughtUp(Current, peer);
+            AskTargetIfCaughtUp(transfer, peer);
         }
     }
 
@@ -93,7 +153,8 @@ internal sealed class LeadershipTransfers(
 
     public void AskTargetIfCaughtUp(LeadershipTransfer transfer, Progress peer)
     {
-        if (!transfer.IsAsked && transfer.Target == peer.Id && peer.MatchIndex == state.Log.LastIndex && !IsUnwanted(transfer))
+        var isDue = transfer is { IsAsked: false, AwaitsDigest: false } && transfer.Target == peer.Id;
+        if (isDue && peer.MatchIndex == state.Log.LastIndex && !IsUnwanted(transfer))
         {
             transfer.OnAsked();
             AskToCampaign(peer.Id);

@@ -34,6 +34,9 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public SnapshotMetadata? Installing => Install?.Snapshot;
 
+    /// <summary>The snapshot that replaces the follower's diverged state, or null. See <see cref="Resyncs"/>.</summary>
+    public SnapshotInstall? Resync { get; set; }
+
     /// <summary>Null unless the follower is getting a linked snapshot, or the entries that were written meanwhile.</summary>
     public LinkedTransfer? Transfer { get; set; }
 

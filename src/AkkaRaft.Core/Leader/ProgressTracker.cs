@@ -94,7 +94,9 @@ internal sealed class ProgressTracker : IFollowerNeeds
     public IEnumerable<LogIndex> ResponsiveMatches() => Peers.Where(IsResponsive).Select(peer => peer.MatchIndex);
 
     public IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive) =>
-        Peers.Where(peer => !onlyResponsive || IsResponsive(peer)).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
+        Peers.Where(peer => !onlyResponsive || IsResponsive(peer))
+            .Select(peer => peer.Installing ?? peer.Resync?.Snapshot)
+            .OfType<SnapshotMetadata>();
 
     public IEnumerable<LogIndex> HeldForTransfers() =>
         Peers.Select(peer => peer.Transfer).OfType<LinkedTransfer>().Where(each => each.HoldsLog).Select(each => each.Position);

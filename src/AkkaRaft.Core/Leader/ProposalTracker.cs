@@ -33,7 +33,7 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
                 continue;
             }
 
-            // A diverged state would give the client a wrong result. Other entries are still needed, for example to compare states again.
+            // A diverged state would give the client a wrong result. Other entries are still needed, for example to skip the digest.
             if (state.Health.HasDiverged && proposal.Payload is Command or SessionCommand)
             {
                 state.Health.Refuse(proposal.Request);

@@ -1,5 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Snapshots;
 
@@ -128,7 +129,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
     /// <summary>True if the follower's next entry was discarded, or if the snapshot is cheaper to send than the entries.</summary>
     private bool NeedsSnapshot(Progress peer)
     {
-        // A diverged state must not spread, or it could become the majority's.
+        // The snapshot of a diverged server may have the difference, which must not spread.
         if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending || state.Health.HasDiverged)
         {
             return false;
@@ -171,11 +172,16 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
         var last = previous + entries.Count;
         var commit = state.Commits.CommitIndex;
         var applied = AppliedFor(held: last);
+        var digest = state.Digests.LastUpTo(commit);
+        var isProbe = peer.State == ProgressState.Probe;
+        var isOrdered = isProbe && state.Configuration.Format >= ClusterFormat.Digests;
         state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, commit, progress.Sequence)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
             LeaderApplied = applied,
-            PrevLogHash = peer.State == ProgressState.Probe ? state.Log.HashAt(previous) : 0,
+            PrevLogHash = isProbe ? state.Log.HashAt(previous, isOrdered) : 0,
+            IsHashOrdered = isOrdered,
+            LaterDigest = digest.At > last ? digest : default,
         });
         if (peer.Installing is null)
         {

@@ -54,10 +54,13 @@ internal sealed class SnapshotSender(ServerState state, LogCompactor keeper, Pro
         }
     }
 
+    public SnapshotInstall NewInstall(SnapshotMetadata snapshot) =>
+        new(snapshot, state.NewWindow((long)state.Options.MinSnapshotChunksInFlight * state.Options.SnapshotChunkBytes), state.Now);
+
     private void BeginInstall(Progress peer, SnapshotMetadata snapshot)
     {
-        var window = state.NewWindow((long)state.Options.MinSnapshotChunksInFlight * state.Options.SnapshotChunkBytes);
-        peer.BeginInstall(new SnapshotInstall(snapshot, window, state.Now));
+        peer.Resync = null;
+        peer.BeginInstall(NewInstall(snapshot));
         peer.Transfer = snapshot.LinkedBytes > 0 ? new LinkedTransfer(state, snapshot, progress.IsResponsive(peer)) : null;
     }
 
@@ -70,9 +73,10 @@ internal sealed class SnapshotSender(ServerState state, LogCompactor keeper, Pro
         }
     }
 
-    private void SendChunks(Progress peer)
+    private void SendChunks(Progress peer) => SendChunks(peer, peer.Install!);
+
+    public void SendChunks(Progress peer, SnapshotInstall install)
     {
-        var install = peer.Install!;
         var snapshot = install.Snapshot;
         var answers = state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMax;
         var window = answers ? install.WindowBytes : state.Options.SnapshotChunkBytes;

@@ -22,7 +22,7 @@ internal sealed class LeaderSleep(
     /// </summary>
     private bool IsSettled => state.Links.ReachQuorum && !state.IsChangingMembers && state.Health.IsHealthy
         && state.Commits.LastApplied == state.Log.LastIndex && state.Commits.Backlog.OverdueSince is null
-        && LinkedPeers.All(peer => peer.IsIdle && peer.MatchIndex == state.Log.LastIndex && !IsPromotable(peer));
+        && LinkedPeers.All(peer => peer is { IsIdle: true, Resync: null } && peer.MatchIndex == state.Log.LastIndex && !IsPromotable(peer));
 
     /// <summary>Whether every linked follower knows that it may apply the whole log.</summary>
     private bool IsLastHeartbeatAnswered =>
@@ -40,9 +40,13 @@ internal sealed class LeaderSleep(
 
         RefreshContact();
         var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping or RequestOverdue
-            or FormatAllowed or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
+            or ReportReceived { Report.Divergence: not null } or FormatAllowed
+            or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
             or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
-        if (needsFollowers)
+
+        // All clocks may have been set since the followers last answered, and timers would wait for that.
+        var doubtsClock = input is TimerElapsed { Timer: RaftTimer.Deadline } && state.Machine.DoubtsClock;
+        if (needsFollowers || doubtsClock)
         {
             Wake();
         }
@@ -66,7 +70,7 @@ internal sealed class LeaderSleep(
                 // Only a heartbeat after the snapshot tells the follower that it has caught up.
                 Wake();
                 return false;
-            case DiskSpaceChanged or DivergenceChanged:
+            case DiskSpaceChanged:
                 Wake();
                 return false;
             default:
@@ -90,7 +94,7 @@ internal sealed class LeaderSleep(
 
     private bool TryFallAsleep()
     {
-        if (transfers.Current is not null || reads.ArePending || !IsSettled)
+        if (transfers.IsInProgress || reads.ArePending || !IsSettled)
         {
             _last = null;
             return false;

@@ -186,8 +186,8 @@ internal sealed record SkippedPayload(EntryPayload Original, string Error) : Ent
 {
     private const string ByOperator = "an operator skipped the entry";
 
-    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
-    public bool IsPresumed { get; init; }
+    /// <summary>Whether an operator has skipped the entry.</summary>
+    public bool IsByOperator { get; init; }
 
     /// <inheritdoc />
     public override int SizeBytes => Original.SizeBytes;
@@ -196,7 +196,7 @@ internal sealed record SkippedPayload(EntryPayload Original, string Error) : Ent
     internal static EntryPayload InPlaceOf(EntryPayload original, ApplySkip decision) =>
         decision.Error is null && original is not (FireTimer or SessionCommand)
             ? NoOp.Instance
-            : new SkippedPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
+            : new SkippedPayload(original, decision.Error ?? ByOperator) { IsByOperator = decision.Error is null };
 }
 
 /// <summary>
@@ -211,9 +211,6 @@ internal sealed record SkipEntry(LogIndex Skipped) : EntryPayload
     /// </summary>
     public string? Error { get; init; }
 
-    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="Replicated.PresumedFailure"/>.</summary>
-    public bool IsPresumed { get; init; }
-
     /// <summary>
     /// If set, the operator also skips the entries between the two that fail with this <see cref="Replicated.EntryFailure.Kind"/>. Each
     /// still gets a decision of its own. A client sends an empty text, and the leader fills it in.
@@ -224,18 +221,16 @@ internal sealed record SkipEntry(LogIndex Skipped) : EntryPayload
     public override int SizeBytes => sizeof(long) + (3 * ((Error?.Length ?? 0) + (Covers?.Length ?? 0)));
 }
 
-/// <summary>Records that a server has applied all commands in a range that the others have presumed to fail, and have skipped.</summary>
+/// <summary>An entry of format 3 that says that skipped commands had succeeded. It has no effect, and nothing appends it.</summary>
 /// <param name="First">The first entry of the range.</param>
 /// <param name="Last">The last one.</param>
 internal sealed record CommandsLost(LogIndex First, LogIndex Last) : EntryPayload
 {
-    /// <summary>Whether an operator has dealt with the losses in the range instead. The servers then forget them.</summary>
+    /// <summary>Whether an operator has dealt with the losses in the range instead.</summary>
     public bool IsAccepted { get; init; }
 
     /// <inheritdoc />
     public override int SizeBytes => 2 * sizeof(long);
-
-    internal bool Covers(LogIndex index) => index >= First && index <= Last;
 }
 
 /// <summary>Activates a version of the state machine, which applies to all later entries.</summary>
@@ -244,14 +239,4 @@ internal sealed record ActivateVersion(int Version) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => sizeof(int);
-}
-
-/// <summary>Makes every server compute the digest of its state at this entry, so that the digests can be compared.</summary>
-internal sealed record CompareStates : EntryPayload
-{
-    /// <summary>The shared instance.</summary>
-    public static readonly CompareStates Instance = new();
-
-    /// <inheritdoc />
-    public override int SizeBytes => 0;
 }

@@ -9,8 +9,9 @@ internal sealed class RaftLog
     // A larger command stays in its own array. Copying it would cost more than the garbage collector saves.
     private const int MaxPackedBytes = 4096;
 
-    // Each heartbeat to an absent follower hashes an entry, which may have megabytes.
-    private const int MaxHashedBytes = 1024;
+    // Each heartbeat to an absent follower hashes an entry, which may have many megabytes. The hash of formats 3 and 4 is far slower.
+    private const int MaxHashedBytes = 2 << 20;
+    private const int MaxUnorderedBytes = 1024;
 
     private readonly List<Slot> _entries = [];
     private long _bytesDiscarded;
@@ -46,7 +47,9 @@ internal sealed class RaftLog
     public bool Matches(LogIndex index, Term term) => index < LastIncludedIndex || Holds(index, term);
 
     /// <summary>A hash of an entry that is the same on every server, or 0 if the log lacks the entry. It is part of the protocol.</summary>
-    public ulong HashAt(LogIndex index) => HasEntry(index) ? HashOf(this[index].Payload).Value : 0;
+    /// <param name="index">The entry.</param>
+    /// <param name="isOrdered">See <see cref="Messages.AppendEntries.IsHashOrdered"/>.</param>
+    public ulong HashAt(LogIndex index, bool isOrdered) => HasEntry(index) ? HashOf(this[index].Payload, isOrdered).Value : 0;
 
     public void Append(LogEntry entry)
     {
@@ -144,10 +147,12 @@ internal sealed class RaftLog
         return new LogIndex(low);
     }
 
-    private static StableHash HashOf(EntryPayload payload) => payload switch
+    private static StableHash HashOf(EntryPayload payload, bool isOrdered) => payload switch
     {
-        Command command => StableHash.Empty.Add(command with { Data = command.Data[..Math.Min(command.Data.Length, MaxHashedBytes)] }),
-        SessionCommand session => HashOf(session.Command).Add(session.SessionId.Value).Add(session.Sequence),
+        Command { Manifest: var manifest, Data: var data } when isOrdered =>
+            StableHash.Empty.Add(manifest).Add(data.Length).Add(data.Span[..Math.Min(data.Length, MaxHashedBytes)]),
+        Command command => StableHash.Empty.Add(command with { Data = command.Data[..Math.Min(command.Data.Length, MaxUnorderedBytes)] }),
+        SessionCommand session => HashOf(session.Command, isOrdered).Add(session.SessionId.Value).Add(session.Sequence),
         OpenSession open => StableHash.Empty.Add(open.Id.Value),
         TimeEntry time => StableHash.Empty.Add(time.Elapsed.Ticks),
         _ => StableHash.Empty,

@@ -11,6 +11,9 @@ internal sealed class SkipDecisions
     private readonly Dictionary<LogIndex, SkipDecision> _bySkipped = [];
     private LogIndex _lastSkippedInSnapshot;
 
+    /// <summary>The entry that the last decision is about, or 0.</summary>
+    public LogIndex LastSkipped => _decisions.Count == 0 ? LogIndex.Zero : _decisions[^1].Skipped;
+
     /// <summary>Why a server must stop if it has applied an entry that the others have skipped, and cannot undo that.</summary>
     public static string IncludedInSnapshot(LogIndex skipped) =>
         $"The cluster has skipped entry {skipped}, but the snapshot of this server includes its effect. If a majority of the members is"

@@ -14,8 +14,11 @@ internal static class ClusterFormat
     /// <summary>From this format on, a configuration names its format.</summary>
     public const int Named = 4;
 
+    /// <summary>From this format on, the log has the leader's digests, and a single timer whose command fails fires again.</summary>
+    public const int Digests = 5;
+
     /// <summary>The latest format that this build reads.</summary>
-    public const int Latest = 4;
+    public const int Latest = 5;
 
     /// <summary>
     /// Returns the format that a build must read to store or follow a configuration. That of a migrated log is below <see cref="Base"/>,

@@ -39,4 +39,10 @@ public sealed record AppendEntries(
     /// copy of its disk can vote twice in one term, and then an index and a term no longer identify an entry.
     /// </summary>
     public ulong PrevLogHash { get; init; }
+
+    /// <summary>Whether <see cref="PrevLogHash"/> depends on the order of a command's bytes, as it does from format 5 on.</summary>
+    internal bool IsHashOrdered { get; init; }
+
+    /// <summary>The last committed digest, if it comes after these entries. The follower need not check the earlier ones.</summary>
+    internal DigestPosition LaterDigest { get; init; }
 }

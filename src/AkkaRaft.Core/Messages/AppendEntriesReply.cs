@@ -35,4 +35,7 @@ public sealed record AppendEntriesReply(
 
     /// <summary>The id of the follower's build, or 0 if it is unknown.</summary>
     public long BuildId { get; init; }
+
+    /// <summary>The sender's wall clock in UTC, or the default value if its state machine does not use the time.</summary>
+    internal DateTime Clock { get; init; }
 }

@@ -34,7 +34,11 @@ public sealed record RequestVote(ServerId From, ServerId To, Term Term, LogIndex
 }
 
 /// <summary>Answers a <see cref="RequestVote"/>. Sent only after the vote is durable.</summary>
-public sealed record RequestVoteReply(ServerId From, ServerId To, Term Term, bool Granted) : RaftMessage(From, To, Term);
+public sealed record RequestVoteReply(ServerId From, ServerId To, Term Term, bool Granted) : RaftMessage(From, To, Term)
+{
+    /// <inheritdoc cref="AppendEntriesReply.Clock" />
+    internal DateTime Clock { get; init; }
+}
 
 /// <summary>Tells the target of a leadership transfer to start an election immediately (dissertation, section 3.10).</summary>
 public sealed record TimeoutNow(ServerId From, ServerId To, Term Term) : RaftMessage(From, To, Term);

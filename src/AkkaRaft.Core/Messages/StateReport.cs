@@ -1,5 +1,3 @@
-using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Messages;
@@ -23,16 +21,13 @@ internal sealed record StateReport(
     /// <summary>The sender's term.</summary>
     public Term Term { get; init; }
 
-    /// <summary>The sender's <see cref="StateMachineProfile.BuildId"/>.</summary>
-    public long BuildId { get; init; }
-
     /// <summary>The id of the sender's <see cref="AppliedMark"/>.</summary>
     public long MarkId { get; init; }
 
-    /// <summary>The last entry that the sender has applied or skipped, in this run or an earlier one.</summary>
-    public LogIndex EverApplied { get; init; }
+    /// <summary>The term of <see cref="LastApplied"/>, or 0 if it is unknown.</summary>
+    public Term LastAppliedTerm { get; init; }
 
-    /// <summary>The last entry that the sender has skipped, in this run or an earlier one.</summary>
+    /// <summary>The last entry that the sender has skipped, or has a decision about.</summary>
     public LogIndex LastSkipped { get; init; }
 
     /// <summary>The last entry that the sender knows a leader has applied or skipped.</summary>
@@ -41,13 +36,9 @@ internal sealed record StateReport(
     /// <summary>The last entry that the sender has passed to its state machine, or 0 if that has ended.</summary>
     public LogIndex LastIssued { get; init; }
 
-    /// <summary>Whether the failure at <see cref="FailedAt"/> is of a kind that the sender would skip as the leader.</summary>
-    public bool MaySkip { get; init; }
-
     /// <summary>Whether its state machine waits at <see cref="FailedAt"/>, with no skip, snapshot or retry on its way.</summary>
     public bool IsBlocked { get; init; }
 
-    /// <summary>The commands that the sender has applied and the others have skipped, or null.</summary>
-    /// <remarks>See <see cref="StateSummary.UnrecordedLoss"/>.</remarks>
-    public CommandsLost? UnrecordedLoss { get; init; }
+    /// <summary>Set if it has failed because its state contradicts the digest at <see cref="FailedAt"/>.</summary>
+    public Divergence? Divergence { get; init; }
 }

@@ -1,4 +1,3 @@
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Replicated;
@@ -12,15 +11,15 @@ namespace AkkaRaft.Core.Replicated;
 /// are then only lower bounds for the time before.
 /// </param>
 /// <param name="Applied">The last entry that it has applied or skipped.</param>
-/// <param name="Skipped">The last entry that it has skipped. It has applied all entries after this one, up to the other index.</param>
-internal readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex Skipped)
+internal readonly record struct AppliedMark(long Id, LogIndex Applied)
 {
-    /// <summary>The commands that the server has applied and the others have skipped, until the log records their loss; or null.</summary>
-    public CommandsLost? UnrecordedLoss { get; init; }
-
     /// <summary>
     /// The last entry that it has applied during the entry's own term. Each leader from that term on must have this entry. An inherited
     /// entry would not prove that (Raft paper, figure 8).
     /// </summary>
     public Promise Committed { get; init; }
+
+    /// <summary>Returns the mark after more entries. A replay never moves it back.</summary>
+    public AppliedMark AdvancedTo(LogIndex applied, Promise committed) =>
+        new(Id, LogIndex.Max(Applied, applied)) { Committed = Promise.Max(Committed, committed) };
 }

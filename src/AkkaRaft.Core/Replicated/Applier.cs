@@ -5,8 +5,8 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
-/// Applies committed entries and runs reads in their order, on the state machine's thread. If an entry throws, it holds all later work
-/// until that entry is skipped or a retry succeeds.
+/// Applies committed entries and runs reads in their order, on the state machine's thread. If an entry throws, or is a digest that the
+/// state contradicts, it holds all later work until that entry is skipped, a retry succeeds or a snapshot replaces the state.
 /// </summary>
 /// <remarks>
 /// If the exception may have changed the state, the applier meanwhile rebuilds the state from the last snapshot and the log, up to the
@@ -19,7 +19,8 @@ namespace AkkaRaft.Core.Replicated;
 internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell, AppliedMark mark)
     where TAnswer : class
 {
-    private readonly MarkKeeper _keeper = new(mark);
+    private readonly DigestCheck _check = new(state.DigestVersion);
+    private AppliedMark _mark = mark;
 
     /// <summary>Batches and readers. The server limits its unapplied entries, and rejects reads once the wait has become long.</summary>
     private readonly LinkedList<IApplierWork> _work = [];
@@ -42,8 +43,14 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     /// <summary>The entries up to here have been applied before, with the same outcome.</summary>
     private LogIndex _repeatsUpTo;
 
-    /// <summary>Whether the state is neither half changed nor older than one that was read before.</summary>
-    public bool IsReadable => _readableFrom is null;
+    /// <summary>The last digest that is known to be committed. Only that one is checked: each costs as much as the state is large.</summary>
+    private DigestPosition _lastDigest;
+
+    /// <summary>Whether the next entry is a digest, and this server's own is still being computed.</summary>
+    private bool _awaitsDigest;
+
+    /// <summary>Whether the state is not half changed, not older than one that was read before, and past the last digest.</summary>
+    public bool IsReadable => _readableFrom is null && state.LastApplied >= _lastDigest.At;
 
     /// <summary>Whether the applier waits for a decision or a rebuild.</summary>
     public bool IsWaiting => _rebuild is not null || (_blocked is { IsRetrying: false, At: var index } && !_decisions.ContainsKey(index));
@@ -56,7 +63,20 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
             batch = WithoutRequests(batch, why);
         }
 
+        _lastDigest = batch.LastDigest;
         _work.AddLast(batch);
+        Continue();
+    }
+
+    /// <summary>Takes the outcome of <see cref="IApplierShell{TAnswer}.Compare"/>: a digest, or null if there is none.</summary>
+    public void OnDigest(LogIndex index, string? digest)
+    {
+        if (_check.OnComputed(index, digest))
+        {
+            shell.Report(new StateDigested(default, index, digest));
+        }
+
+        _awaitsDigest = false;
         Continue();
     }
 
@@ -76,7 +96,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     /// <summary>Carries out an <see cref="ApplySkip"/> effect.</summary>
     public void Skip(ApplySkip decision)
     {
-        if (decision.Index <= state.RestoredAt)
+        if (decision.Index <= (decision.IsOfDigest ? state.LastApplied : state.RestoredAt))
         {
             return;
         }
@@ -99,6 +119,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
             // A later entry may have failed only because of this one.
             _blocked = null;
             _repeatsUpTo = LogIndex.Min(_repeatsUpTo, decision.Index.Previous);
+            _check.OnUndone(decision.Index);
             AskForRebuild(undone: decision.Index);
         }
 
@@ -132,7 +153,11 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     }
 
     /// <summary>Carries out a <see cref="RestoreSnapshot"/> effect, after the shell has restored the user's state.</summary>
-    public void Restore(ReplicatedCapture<TAnswer> snapshot) => Replace(snapshot, []);
+    public void Restore(ReplicatedCapture<TAnswer> snapshot)
+    {
+        _check.OnRestored(snapshot.LastIncludedIndex);
+        Replace(snapshot, []);
+    }
 
     /// <summary>Whether a rebuild is still needed. If not, the shell ignores it.</summary>
     public bool Awaits(RebuildState rebuild) => rebuild.Number == _rebuild?.Number;
@@ -144,6 +169,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     {
         state.Restore(snapshot);
         _rebuild = null;
+        _awaitsDigest = false;
         _readableFrom ??= state.LastApplied;
         DropWorkUpTo(state.LastApplied);
         ApplyBatch(new EntryBatch(replay, new object?[replay.Count], Term.Zero, CommittedAt: null));
@@ -181,7 +207,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
 
     private void Continue()
     {
-        while (!IsWaiting && _work.First?.Value is { } work)
+        while (!IsWaiting && !_awaitsDigest && _work.First?.Value is { } work)
         {
             _work.RemoveFirst();
             if (work is EntryBatch batch)
@@ -198,7 +224,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     private void ApplyBatch(EntryBatch batch)
     {
         var failure = ApplyUntilFailure(batch);
-        var summary = StoreMark(batch);
+        StoreMark(batch);
         var needsRebuild = failure is { NeedsRebuild: true };
         if (needsRebuild)
         {
@@ -211,7 +237,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
         }
 
         shell.AfterBatch(batch);
-        shell.Report(new Applied(default, state.LastApplied) { State = summary });
+        shell.Report(new Applied(default, state.LastApplied) { State = state.Summary });
         if (failure is not null)
         {
             shell.Report(new ApplyThrew(default, failure));
@@ -223,17 +249,15 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
         }
     }
 
-    /// <summary>Returns the summary of the state, with what the mark has revealed.</summary>
-    private StateSummary StoreMark(EntryBatch batch)
+    private void StoreMark(EntryBatch batch)
     {
         var committed = batch.Entries is [.., var last] && last.Term == batch.Term ? new Promise(last.Term, last.Index) : default;
-        var summary = state.Summary;
-        if (_keeper.Update(state.LastApplied, summary.LastSkipped, summary.Presumed, committed))
+        var advanced = _mark.AdvancedTo(state.LastApplied, committed);
+        if (advanced != _mark)
         {
-            shell.Store(_keeper.Mark);
+            _mark = advanced;
+            shell.Store(advanced);
         }
-
-        return _keeper.Mark.UnrecordedLoss is { } loss ? summary with { UnrecordedLoss = loss } : summary;
     }
 
     private EntryFailure? ApplyUntilFailure(EntryBatch batch)
@@ -242,8 +266,15 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
         {
             var entry = WithDecision(batch.Entries[i]);
             var request = batch.Requests[i];
+            if (entry.Payload is DigestEntry digest && _check.Awaits(digest))
+            {
+                _awaitsDigest = true;
+                _work.AddFirst(Rest(batch, i));
+                break;
+            }
+
             shell.BeforeEntry(batch, entry, request);
-            if (state.TryApply(entry, request, out var outcome) is { } failure)
+            if (TryApply(entry, request, out var outcome) is { } failure)
             {
                 _blocked = new Blocked(entry.Index, _blocked?.HaltedBecause);
                 _work.AddFirst(Rest(batch, i));
@@ -259,7 +290,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
             if (entry.Index > _repeatsUpTo)
             {
                 _repeatsUpTo = entry.Index;
-                CompareIfAsked(batch, entry);
+                NoteForDigests(batch, entry);
             }
 
             // A rebuild's replay stays in one piece, because the server already has a later index.
@@ -273,6 +304,17 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
         return null;
     }
 
+    private EntryFailure? TryApply(LogEntry entry, object? request, out Outcome<TAnswer> outcome)
+    {
+        if (entry.Payload is DigestEntry digest && _check.Judge(digest) is { } divergence)
+        {
+            outcome = default;
+            return EntryFailure.Of(entry.Index, divergence, state.Leader);
+        }
+
+        return state.TryApply(entry, request, out outcome);
+    }
+
     private LogEntry WithDecision(LogEntry entry)
     {
         if (_decisions.Count == 0 || !_decisions.Remove(entry.Index, out var decision))
@@ -283,17 +325,23 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
         return entry with { Payload = SkippedPayload.InPlaceOf(entry.Payload, decision) };
     }
 
-    /// <summary>
-    /// Has the shell compute a digest at a batch's last <c>CompareStates</c> entry. A replayed batch can hold many of these entries, and
-    /// only the last one matters.
-    /// </summary>
-    private void CompareIfAsked(EntryBatch batch, LogEntry entry)
+    private void NoteForDigests(EntryBatch batch, LogEntry entry)
     {
-        if (entry.Payload is CompareStates && batch.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
+        if (state.LastChange == entry.Index && entry.Term != batch.Term)
         {
+            _check.OnReplayed(entry.Index);
+        }
+
+        if (entry.Payload is CompareStates && NeedsDigest(batch, entry.Index))
+        {
+            _check.OnComparing(entry.Index);
             shell.Compare(entry.Index);
         }
     }
+
+    /// <summary>A replay can hold many comparisons. Only the last one with a digest matters, and the last one without.</summary>
+    private bool NeedsDigest(EntryBatch batch, LogIndex index) => index == _lastDigest.Compared
+        || (index > _lastDigest.Compared && batch.Entries.Last(each => each.Payload is CompareStates).Index == index);
 
     private void AskForRebuild(LogIndex? undone)
     {

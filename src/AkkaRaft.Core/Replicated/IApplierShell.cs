@@ -23,7 +23,10 @@ internal interface IApplierShell<TAnswer>
     /// <summary>A batch has ended, or has stopped at an entry that failed.</summary>
     void AfterBatch(EntryBatch batch);
 
-    /// <summary>Compute the digest of the state, which is at a <see cref="CompareStates"/> entry.</summary>
+    /// <summary>
+    /// Compute the digest of the state, which is at a <see cref="CompareStates"/> entry. Always pass the outcome to
+    /// <see cref="Applier{TAnswer}.OnDigest"/> later.
+    /// </summary>
     void Compare(LogIndex index);
 
     /// <summary>This server will not answer a request, although its entry may yet take effect.</summary>
@@ -53,4 +56,8 @@ internal sealed record StateReader(Action Read, Action<string> Refuse) : IApplie
 /// <param name="Term">The server's term when it committed the entries.</param>
 /// <param name="CommittedAt">When it committed them, in monotonic time. Null for entries that are applied again in a rebuild.</param>
 internal sealed record EntryBatch(IReadOnlyList<LogEntry> Entries, IReadOnlyList<object?> Requests, Term Term, TimeSpan? CommittedAt)
-    : IApplierWork;
+    : IApplierWork
+{
+    /// <inheritdoc cref="Apply.LastDigest" />
+    public DigestPosition LastDigest { get; init; }
+}

@@ -12,6 +12,9 @@ internal interface IStateMachineCode<TAnswer>
     /// <summary>Whether the state has a deadline that <see cref="AdvanceTime"/> must reach.</summary>
     bool NeedsTime { get; }
 
+    /// <summary>The version of the hash function for digests. See <see cref="DigestEntry.Version"/>.</summary>
+    int DigestVersion { get; }
+
     /// <summary>Deserializes a command.</summary>
     /// <param name="command">The command from the log or from a timer.</param>
     /// <param name="request">The request that waits for it on this server, or null.</param>
@@ -50,12 +53,12 @@ internal interface IStateMachineCode<TAnswer>
     EntryFailure Describe(LogEntry entry, object? command, Exception cause);
 }
 
-/// <summary>An exception that the state machine threw at an entry.</summary>
+/// <summary>An exception that the state machine threw at an entry, or a digest that its state contradicts.</summary>
 /// <param name="Index">The entry.</param>
-/// <param name="Cause">The exception.</param>
+/// <param name="Cause">The exception; null for a digest.</param>
 /// <param name="Error">The text for the command's client. It enters the log, so its length must be limited.</param>
 /// <param name="Description">The text for operators.</param>
-internal sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
+internal sealed record EntryFailure(LogIndex Index, Exception? Cause, string Error, string Description)
 {
     /// <summary>Whether it came from a command's <c>Apply</c>. Only then can a leader skip the entry by itself.</summary>
     public bool IsOfCommand { get; init; }
@@ -68,4 +71,15 @@ internal sealed record EntryFailure(LogIndex Index, Exception Cause, string Erro
 
     /// <summary>The no-op of the leader that appended the entry.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
+
+    /// <summary>Set if the entry is a digest that the state contradicts.</summary>
+    public Divergence? Divergence { get; init; }
+
+    /// <summary>Returns the failure at a digest that the state contradicts.</summary>
+    public static EntryFailure Of(LogIndex index, Divergence divergence, NoOp leader)
+    {
+        var (lastEqual, compared, _) = divergence;
+        var description = $"the entries from {lastEqual.Next} to {compared} give another state than the one that clients were answered from";
+        return new EntryFailure(index, Cause: null, description, description) { Divergence = divergence, Leader = leader };
+    }
 }

@@ -30,10 +30,6 @@ internal sealed record ReplicatedCapture<TAnswer>(
     /// <summary>The no-op of the leader that appended the last applied entry.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
 
-    /// <summary>The latest commands that were skipped without the word of a former leader.</summary>
-    /// <remarks>See <see cref="StateSummary.Presumed"/>.</remarks>
-    public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
-
     /// <summary>The time, timers and events.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 }

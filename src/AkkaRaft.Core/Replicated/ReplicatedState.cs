@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
@@ -24,11 +23,11 @@ internal sealed class ReplicatedState<TAnswer>
     private TimeSpan _stateMachineTime;
     private LogIndex _lastCommand;
     private LogIndex _lastCompared;
+    private LogIndex _lastRecorded;
+    private LogIndex _lastAccepted;
     private LogIndex _lastDecided;
     private LogIndex _lastFailedTimer;
     private Term _lastTerm;
-    private NoOp _leader = NoOp.Instance;
-    private ImmutableList<PresumedFailure> _presumed = [];
 
     /// <summary>The decoded command that is being applied, for its result type and for error messages.</summary>
     private object? _command;
@@ -48,6 +47,12 @@ internal sealed class ReplicatedState<TAnswer>
 
     /// <summary>The last applied entry.</summary>
     public LogIndex LastApplied { get; private set; }
+
+    /// <inheritdoc cref="StateSummary.LastChange" />
+    public LogIndex LastChange { get; private set; }
+
+    /// <summary>The no-op of the leader that appended the last applied entry.</summary>
+    public NoOp Leader { get; private set; } = NoOp.Instance;
 
     /// <summary>The index of the last snapshot that was restored, or 0.</summary>
     public LogIndex RestoredAt { get; private set; }
@@ -75,9 +80,11 @@ internal sealed class ReplicatedState<TAnswer>
     {
         StateMachineVersion = StateMachineVersion,
         LastCommand = _lastCommand,
+        LastChange = LastChange,
         LastCompared = _lastCompared,
+        LastRecorded = _lastRecorded,
+        LastAccepted = _lastAccepted,
         LastSkipped = LogIndex.Max(_lastDecided, _skipped.Max),
-        Presumed = _presumed,
         NeedsTime = _code.NeedsTime,
         Sessions = _sessions.Count,
         SessionDeadlines = _sessions.Deadlines,
@@ -86,9 +93,12 @@ internal sealed class ReplicatedState<TAnswer>
         FirstDue = Context.Timers.First?.Due,
         DueTimers = Context.Timers.CountDue(Context.Now, StateSummary.MaxDueTimers),
         LastFailedTimer = _lastFailedTimer,
+        FailingTimers = Context.Timers.Failing,
         LastEvent = Context.Events.Last,
         Handlers = Context.Events.Handlers,
     };
+
+    internal int DigestVersion => _code.DigestVersion;
 
     internal int SessionCount => _sessions.Count;
 
@@ -106,8 +116,7 @@ internal sealed class ReplicatedState<TAnswer>
         Skipped = [.. _skipped],
         LastDecided = _lastDecided,
         LastFailedTimer = _lastFailedTimer,
-        Leader = _leader,
-        Presumed = _presumed,
+        Leader = Leader,
         Context = Context.Capture(),
     };
 
@@ -122,10 +131,12 @@ internal sealed class ReplicatedState<TAnswer>
         _skipped.UnionWith(capture.Skipped);
         _lastDecided = capture.LastDecided;
         _lastFailedTimer = capture.LastFailedTimer;
-        _leader = capture.Leader;
-        _presumed = [.. capture.Presumed];
+        Leader = capture.Leader;
         _lastCommand = capture.LastIncludedIndex;
         _lastCompared = LogIndex.Zero;
+        _lastRecorded = LogIndex.Zero;
+        _lastAccepted = LogIndex.Zero;
+        LastChange = capture.LastIncludedIndex;
         _lastTerm = capture.LastIncludedTerm;
         Context = new CommandContext(capture.Context, _eventRetentionBytes);
         Configuration = capture.Configuration;
@@ -148,7 +159,7 @@ internal sealed class ReplicatedState<TAnswer>
 
         if (entry.Term != _lastTerm)
         {
-            _leader = entry.Payload as NoOp ?? NoOp.Instance;
+            Leader = entry.Payload as NoOp ?? NoOp.Instance;
         }
 
         _command = null;
@@ -174,7 +185,7 @@ internal sealed class ReplicatedState<TAnswer>
             // The command may be valid, and succeed with more memory.
             var isOfCommand = _isInApply && !OutOfMemory.IsCauseOf(cause);
             var isIntact = isOfCommand && _code.ApplyIsAtomic;
-            return _code.Describe(entry, _command, cause) with { IsOfCommand = isOfCommand, NeedsRebuild = !isIntact, Leader = _leader };
+            return _code.Describe(entry, _command, cause) with { IsOfCommand = isOfCommand, NeedsRebuild = !isIntact, Leader = Leader };
         }
     }
 
@@ -193,10 +204,10 @@ internal sealed class ReplicatedState<TAnswer>
             case SkippedPayload failed:
                 return Skip(entry, failed);
             case SkipEntry decision:
-                OnDecision(decision);
+                OnDecision(entry.Index, decision);
                 break;
-            case CommandsLost loss:
-                OnLoss(loss);
+            case Resync:
+                _lastAccepted = entry.Index;
                 break;
             case HandlerChange change:
                 return new Outcome<TAnswer>(null) { Refusal = Context.Events.Apply(change) };
@@ -214,6 +225,9 @@ internal sealed class ReplicatedState<TAnswer>
                 break;
             case CompareStates:
                 _lastCompared = entry.Index;
+                break;
+            case DigestEntry digest:
+                _lastRecorded = digest.Compared;
                 break;
             case ActivateVersion activate:
                 Activate(entry.Index, activate.Version);
@@ -243,12 +257,10 @@ internal sealed class ReplicatedState<TAnswer>
         if (failed.Original is FireTimer && TimerToFire is { } timer)
         {
             _lastFailedTimer = entry.Index;
-            Context.Timers.OnFired(timer, Context.Now, backsOff: true);
-        }
 
-        if (failed.IsPresumed && ((failed.Original as SessionCommand)?.Command ?? failed.Original) is Command presumed)
-        {
-            _presumed = new PresumedFailure(entry.Index, entry.Term, presumed).AddTo(_presumed);
+            // An operator who skips a single timer wants to be rid of it.
+            var retriesSingle = !failed.IsByOperator && Configuration.Format >= ClusterFormat.Digests;
+            Context.Timers.OnFailed(timer, Context.Now, retriesSingle);
         }
 
         if (failed.Original is not SessionCommand command)
@@ -268,10 +280,10 @@ internal sealed class ReplicatedState<TAnswer>
 
     /// <summary>Applies a decision, and throws if this state includes the effect of the failed command.</summary>
     /// <remarks>
-    /// A server that is away can apply a command that is presumed to fail, and take a snapshot before it learns of the decision. It
+    /// A leader of format 3 can skip a command that a server which is away has applied. If that server has taken a snapshot since, it
     /// must not go on: as a leader, it would tell the client that the command has succeeded.
     /// </remarks>
-    private void OnDecision(SkipEntry decision)
+    private void OnDecision(LogIndex index, SkipEntry decision)
     {
         var wasSkipped = _skipped.Remove(decision.Skipped);
 
@@ -283,11 +295,14 @@ internal sealed class ReplicatedState<TAnswer>
         }
 
         _lastDecided = LogIndex.Max(_lastDecided, decision.Skipped);
-    }
 
-    private void OnLoss(CommandsLost loss) => _presumed = loss.IsAccepted
-        ? _presumed.RemoveAll(each => each.IsLost && loss.Covers(each.Index))
-        : _presumed.ConvertAll(each => loss.Covers(each.Index) ? each with { IsLost = true } : each);
+        // An operator's skip may contradict the last digest, so the state needs a new one.
+        if (decision.Error is null)
+        {
+            _lastAccepted = index;
+            LastChange = index;
+        }
+    }
 
     private object? Run(LogIndex index, Command command, object? request, ReplicatedTimer? timer = null)
     {
@@ -349,7 +364,11 @@ internal sealed class ReplicatedState<TAnswer>
         _code.UseVersion(version);
     }
 
-    private void Commit(LogIndex index) => Context.Commit(index, History, OnPublished);
+    private void Commit(LogIndex index)
+    {
+        LastChange = index;
+        Context.Commit(index, History, OnPublished);
+    }
 }
 
 /// <summary>What came of an entry that was applied or skipped.</summary>

@@ -19,19 +19,20 @@ internal sealed record StateSummary
     /// <summary>The index of the last successful command or restored snapshot, or 0.</summary>
     public LogIndex LastCommand { get; init; }
 
-    /// <summary>The index of the last <see cref="Log.CompareStates"/> entry since the state was restored, or 0.</summary>
+    /// <summary>The last entry that has run the user's code, or the index of the restored snapshot, or 0.</summary>
+    public LogIndex LastChange { get; init; }
+
+    /// <summary>The index of the last <see cref="CompareStates"/> entry since the state was restored, or 0.</summary>
     public LogIndex LastCompared { get; init; }
+
+    /// <summary>The last comparison since the state was restored whose <see cref="DigestEntry"/> is applied, or 0.</summary>
+    public LogIndex LastRecorded { get; init; }
+
+    /// <summary>The last entry since the state was restored with which an operator has vouched for the leader's state, or 0.</summary>
+    public LogIndex LastAccepted { get; init; }
 
     /// <summary>The last entry that was skipped, or 0.</summary>
     public LogIndex LastSkipped { get; init; }
-
-    /// <summary>The latest commands that were skipped without the word of a former leader, oldest first.</summary>
-    public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
-
-    /// <summary>
-    /// The commands in <see cref="Presumed"/> that this server has applied, and that are not marked as lost yet; or null.
-    /// </summary>
-    public CommandsLost? UnrecordedLoss { get; init; }
 
     /// <summary>Whether the state machine has a deadline on its own clock (<see cref="Log.TimedPart.StateMachine"/>).</summary>
     public bool NeedsTime { get; init; }
@@ -57,15 +58,14 @@ internal sealed record StateSummary
     /// <summary>The last entry whose timer was skipped, or 0.</summary>
     public LogIndex LastFailedTimer { get; init; }
 
+    /// <summary>The timers whose last command has failed, or null if there are none.</summary>
+    public FailingTimers? FailingTimers { get; init; }
+
     /// <summary>The position of the last event, or 0.</summary>
     public long LastEvent { get; init; }
 
     /// <summary>The registered event handlers, sorted by name.</summary>
     public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
-
-    internal bool IsLost(LogIndex index) => Presumed.Any(each => each.Index == index && each.IsLost);
-
-    internal bool IsUnreported(CommandsLost loss) => Presumed.Any(each => !each.IsLost && loss.Covers(each.Index));
 }
 
 /// <summary>When sessions can expire. Both values are null if there are none.</summary>

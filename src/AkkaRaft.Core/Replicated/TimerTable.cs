@@ -18,8 +18,12 @@ internal sealed class TimerTable
     /// </summary>
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long a single timer waits after its first failure.</summary>
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<string, ReplicatedTimer> _byName = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _names = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _failing = new(StringComparer.Ordinal);
     private readonly ImmutableSortedSet<ReplicatedTimer>.Builder _byDueTime;
     private long _lastNumber;
 
@@ -29,10 +33,8 @@ internal sealed class TimerTable
         _byDueTime = ImmutableSortedSet.CreateRange(ByDueTime, timers).ToBuilder();
         foreach (var timer in _byDueTime)
         {
-            _byName.Add(timer.Name, timer);
-            _names.Add(timer.Name);
+            Index(timer);
             _lastNumber = Math.Max(_lastNumber, timer.Number);
-            Digest += timer.Hash;
         }
     }
 
@@ -44,6 +46,9 @@ internal sealed class TimerTable
 
     /// <summary>A hash of all timers; 0 if there are none.</summary>
     public ulong Digest { get; private set; }
+
+    /// <summary>The timers whose last command has failed, or null if there are none.</summary>
+    public FailingTimers? Failing => _failing.Min is { } first ? new FailingTimers(_failing.Count, first) : null;
 
     /// <summary>Whether a timer is pending.</summary>
     public bool IsActive(string name) => _byName.ContainsKey(name);
@@ -60,10 +65,8 @@ internal sealed class TimerTable
         Cancel(name);
         _lastNumber++;
         var timer = new ReplicatedTimer(name, command, Add(now, delay), period, _lastNumber) { Backoff = backoff };
-        _byName.Add(name, timer);
-        _names.Add(name);
         _byDueTime.Add(timer);
-        Digest += timer.Hash;
+        Index(timer);
     }
 
     /// <summary>Removes a timer, if it is pending.</summary>
@@ -72,6 +75,7 @@ internal sealed class TimerTable
         if (_byName.Remove(name, out var timer))
         {
             _names.Remove(name);
+            _failing.Remove(name);
             _byDueTime.Remove(timer);
             Digest -= timer.Hash;
         }
@@ -97,29 +101,38 @@ internal sealed class TimerTable
         FirstDue(now) is null ? 0 : _byDueTime.TakeWhile(timer => timer.Due <= now).Take(limit).Count();
 
     /// <summary>Removes a timer that has fired, or starts its next period. Periods that were missed are not made up for.</summary>
-    /// <param name="timer">The timer.</param>
-    /// <param name="now">The replicated time.</param>
-    /// <param name="backsOff">Whether its command has failed. The timer then waits twice as long as the last time.</param>
-    public void OnFired(ReplicatedTimer timer, DateTime now, bool backsOff = false)
+    public void OnFired(ReplicatedTimer timer, DateTime now)
     {
-        ArgumentNullException.ThrowIfNull(timer);
         if (timer.Period == TimeSpan.Zero)
         {
             Cancel(timer.Name);
             return;
         }
 
-        if (backsOff && timer.Period < MaxBackoff)
+        StartNextPeriod(timer, now, backoff: TimeSpan.Zero);
+    }
+
+    /// <summary>Starts a timer again whose command has failed. It waits twice as long as the last time.</summary>
+    /// <param name="timer">The timer.</param>
+    /// <param name="now">The replicated time.</param>
+    /// <param name="retriesSingle">If false, a single timer is removed instead.</param>
+    public void OnFailed(ReplicatedTimer timer, DateTime now, bool retriesSingle)
+    {
+        if (timer.Period == TimeSpan.Zero && !retriesSingle)
         {
-            var lastDelay = Math.Max(timer.Period.Ticks, timer.Backoff.Ticks);
-            var backoff = TimeSpan.FromTicks(Math.Min(2 * lastDelay, MaxBackoff.Ticks));
-            Start(timer.Name, timer.Command, now, backoff, timer.Period, backoff);
+            Cancel(timer.Name);
             return;
         }
 
-        // Count from the due time, so that the small delay of each firing does not add up.
-        var hasMissedPeriod = Add(timer.Due, timer.Period) <= now;
-        Start(timer.Name, timer.Command, hasMissedPeriod ? now : timer.Due, timer.Period, timer.Period);
+        if (timer.Period >= MaxBackoff)
+        {
+            StartNextPeriod(timer, now, backoff: MaxBackoff);
+            return;
+        }
+
+        var lastDelay = Math.Max(timer.Period.Ticks, timer.Backoff.Ticks);
+        var backoff = lastDelay == 0 ? FirstBackoff : TimeSpan.FromTicks(Math.Min(2 * lastDelay, MaxBackoff.Ticks));
+        Start(timer.Name, timer.Command, now, backoff, timer.Period, backoff);
     }
 
     /// <summary>Returns an immutable view of the timers, in the order in which they are due.</summary>
@@ -128,7 +141,29 @@ internal sealed class TimerTable
     /// <summary>Adds a delay to a time without overflow. A time beyond the year 9999 means never.</summary>
     internal static DateTime Add(DateTime time, TimeSpan delay) =>
         delay < DateTime.MaxValue - time ? time + delay : DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
+
+    private void StartNextPeriod(ReplicatedTimer timer, DateTime now, TimeSpan backoff)
+    {
+        // Count from the due time, so that the small delay of each firing does not add up.
+        var hasMissedPeriod = Add(timer.Due, timer.Period) <= now;
+        Start(timer.Name, timer.Command, hasMissedPeriod ? now : timer.Due, timer.Period, timer.Period, backoff);
+    }
+
+    private void Index(ReplicatedTimer timer)
+    {
+        _byName.Add(timer.Name, timer);
+        _names.Add(timer.Name);
+        if (timer.Backoff > TimeSpan.Zero)
+        {
+            _failing.Add(timer.Name);
+        }
+
+        Digest += timer.Hash;
+    }
 }
+
+/// <summary>The number of timers whose last command has failed, and the first of their names.</summary>
+internal readonly record struct FailingTimers(int Count, string First);
 
 /// <summary>A pending timer.</summary>
 /// <param name="Name">Its name, which is unique in the table.</param>
@@ -138,7 +173,7 @@ internal sealed class TimerTable
 /// <param name="Number">Orders timers that are due at the same time. Only the order is the same on all servers.</param>
 internal sealed record ReplicatedTimer(string Name, Command Command, DateTime Due, TimeSpan Period, long Number)
 {
-    /// <summary>How long the timer waits instead of its period, because its command has failed; zero if the last command has not.</summary>
+    /// <summary>The least time that the timer waits because its command has failed; zero if the last command has not.</summary>
     public TimeSpan Backoff { get; init; }
 
     internal ulong Hash => StableHash.Empty.Add(Name).Add(Command).Add(Due.Ticks).Add(Period.Ticks).Value;

@@ -53,6 +53,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
                     State.Timer.AwaitOutcome();
                 }
 
+                State.Machine.Clocks.Note(reply.From, reply.Clock);
                 CountVote(reply.From, reply.Granted);
                 break;
             case MessageReceived { Message: AppendEntries or InstallSnapshot } received when received.Message.Term == State.CurrentTerm:
@@ -64,6 +65,9 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
                 AwaitOutcome();
                 AllowForSlowDisks(ownWrite: State.Now - _startedAt);
                 CountVote(State.Id, granted: true);
+                break;
+            case Stopping:
+                Server.BecomeFollower(State.CurrentTerm, null);
                 break;
             default:
                 base.Handle(input);

@@ -20,7 +20,8 @@ internal sealed class FollowerState(
     public override bool IsAsleep => !State.Timer.IsSet;
 
     private bool MayTakeOver =>
-        State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Health.Level != HealthLevel.Unhealthy;
+        State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Health.Level != HealthLevel.Unhealthy
+        && State.Stop.Phase == StopPhase.None;
 
     public override void Handle(RaftInput input)
     {
@@ -69,6 +70,7 @@ internal sealed class FollowerState(
         FollowLeader(request.From);
         LostWriteCheck.Check(State, request);                   // Not in figure 2: a leader from an old copy of a disk.
         State.Commits.NoteLeaderCommit(request.LeaderCommit);   // Not in figure 2: how far this server lags.
+        State.Checks.LaterDigest = request.LaterDigest;         // Not in figure 2: the digest to check first.
         BeginLogIfNew(request);                                 // Not in figure 2: a new member's first configuration.
 
         // Rule 2: reject the request unless the log has the entry before the new ones.
@@ -81,6 +83,13 @@ internal sealed class FollowerState(
         // Not in figure 2: backpressure. The leader sends the request again.
         if (!HasRoomFor(request))
         {
+            return;
+        }
+
+        // Not in figure 2: a server that stops only applies what it has.
+        if (IsStoppingBefore(request))
+        {
+            AdvanceCommitIndex(request with { Entries = [] });
             return;
         }
 
@@ -146,6 +155,7 @@ internal sealed class FollowerState(
         {
             Priority = State.Options.Priority,
             BuildId = State.Machine.Profile.BuildId,
+            Clock = State.Machine.ClockToSend,
         };
         State.Post(reply, acknowledged: match);
     }
@@ -177,6 +187,13 @@ internal sealed class FollowerState(
             State.History.BeginLog(initial, State.History.Id);
         }
     }
+
+    /// <summary>
+    /// Whether this server is stopping, and leaves the entries to the others. Its last snapshot then covers every entry that it has helped
+    /// to commit. So the next leader need not replay them, perhaps with other code. It still needs decisions and digests.
+    /// </summary>
+    private bool IsStoppingBefore(AppendEntries request) => State.Stop.Phase != StopPhase.None && request.Entries.Count > 0
+        && !State.Failures.AwaitsDecision && !State.Checks.IsComparing && !request.Entries.Any(entry => entry.Payload is SkipEntry);
 
     /// <summary>Whether the disk has space, and the entries that wait for a slow state machine leave enough memory.</summary>
     private bool HasRoomFor(AppendEntries request)

@@ -29,6 +29,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private readonly FailureStreak _streak;
     private readonly StateMachineDecisions _decisions;
     private readonly DueEntries _due;
+    private readonly Comparisons _comparisons;
+    private readonly Resyncs _resyncs;
 
     public LeaderState(ServerState state, RaftServer server, LogCompactor keeper, long lastSequence) : base(state, server)
     {
@@ -38,12 +40,14 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _replicator = new Replicator(state, Followers, keeper, _snapshots);
         _proposals = new ProposalTracker(state, Followers);
         _streak = new FailureStreak(state);
-        _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals, _streak);
+        _comparisons = new Comparisons(state, Followers, keeper, TryAppendForComparison);
+        _resyncs = new Resyncs(state, keeper, Followers, _snapshots);
+        _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals, _streak, _comparisons);
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
         _sleep = new LeaderSleep(state, Followers, _replicator, _transfers, _reads);
         _failedCommands = new FailedCommands(state, Followers, this);
-        _decisions = new StateMachineDecisions(state, this);
+        _decisions = new StateMachineDecisions(state, Followers, this);
         _due = new DueEntries(state, this);
     }
 
@@ -53,7 +57,10 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     public override bool IsAsleep => _sleep.IsAsleep;
 
-    public bool IsTransferring => _transfers.Current is not null;
+    public bool IsTransferring => _transfers.IsInProgress;
+
+    /// <summary>Whether this leader is putting its digest into the log before a handover.</summary>
+    public bool IsRecording => _comparisons.IsUrgent;
 
     public bool IsActivatingVersion => _decisions.IsActivating;
 
@@ -145,8 +152,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case SubmitAdminEntry submit:
                 _decisions.OnRequest(submit);
                 break;
-            case Stopping:
-                _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true));
+            case Stopping when !IsTransferring:
+                _comparisons.Hurry();
                 break;
             case Applied:
                 _replicator.SendNotices();
@@ -154,7 +161,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case ApplyThrew:
                 _streak.OnFailed();
                 break;
-            case DiskSpaceChanged or DivergenceChanged:
+            case DiskSpaceChanged:
                 _transfers.BeginIfUnhealthy();
                 break;
             case SnapshotUnreadable unreadable:
@@ -193,6 +200,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         peer.Contact.HealthLevel = reply.HealthLevel;
         if (reply.Success)
         {
+            State.Machine.Clocks.Note(peer.Id, reply.Clock);
             peer.Contact.Priority = reply.Priority;
             peer.Contact.HasOtherBuild = State.Machine.IsOtherBuild(reply.BuildId);
             State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
@@ -240,6 +248,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             transfer = null;
         }
 
+        _transfers.Abandon();
         _membership.Abandon();
         _decisions.Abandon();
         _proposals.Abandon();
@@ -274,6 +283,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         LeaveJointConsensusIfDue();
+        _comparisons.AppendDue();
+        _transfers.ContinueIfRecorded();
         if (IsLeaving)
         {
             return;
@@ -284,10 +295,15 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _decisions.ActivateIfSupported();
     }
 
-    public bool TryAppend(EntryPayload payload, int count = 1)
+    /// <remarks>The target of a transfer must catch up with the log. If it takes over, it appends these entries itself.</remarks>
+    public bool TryAppend(EntryPayload payload, int count = 1) => _transfers.Current is null && TryAppendOwn(payload, count);
+
+    private bool TryAppendForComparison(EntryPayload payload) =>
+        _transfers.Current is null or { AwaitsDigest: true } && TryAppendOwn(payload, count: 1);
+
+    private bool TryAppendOwn(EntryPayload payload, int count)
     {
-        // The target of a transfer must catch up with the log. If it takes over, it appends these entries itself.
-        if (_transfers.Current is not null || _proposals.OwnEntries(payload, count) is not { Count: > 0 } entries)
+        if (_proposals.OwnEntries(payload, count) is not { Count: > 0 } entries)
         {
             return false;
         }
@@ -296,6 +312,9 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         Append(entries);
         return true;
     }
+
+    public void TransferForStop() =>
+        _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true), isRecorded: true);
 
     public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
 
@@ -326,11 +345,13 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         AppendConfiguration(_membership.Readmission(), null);
         _transfers.BeginIfUnhealthy();
         _transfers.BeginIfAnotherIsPreferred();
+        _resyncs.Review();
     }
 
     private void OnInstallSnapshotReply(Progress peer, InstallSnapshotReply reply)
     {
         peer.Contact.Record(reply.HeartbeatSequence, State.Now);
+        _resyncs.OnReply(peer, reply);
         if (reply.Installed)
         {
             OnMatch(peer, reply.HeartbeatSequence, reply.SnapshotIndex);

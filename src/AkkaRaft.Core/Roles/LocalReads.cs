@@ -24,6 +24,12 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
 
     public void OnRead(Read read, RoleState role)
     {
+        var barrier = state.Checks.ReadBarrier;
+        if (barrier > state.Commits.LastIssued && read.Consistency is ReadConsistency.Local or ReadConsistency.AtIndex)
+        {
+            read = read with { Consistency = ReadConsistency.AtIndex, Index = LogIndex.Max(read.Index, barrier) };
+        }
+
         if (read.Consistency == ReadConsistency.Local)
         {
             state.Emit(new Serve(read.Request, state.Commits.LastIssued));

@@ -58,7 +58,7 @@ internal static class LostWriteCheck
         request.PrevLogHash != 0
         && log.HasEntry(request.PrevLogIndex)
         && log.TermAt(request.PrevLogIndex) == request.PrevLogTerm
-        && log.HashAt(request.PrevLogIndex) != request.PrevLogHash;
+        && log.HashAt(request.PrevLogIndex, request.IsHashOrdered) != request.PrevLogHash;
 
     private static bool Differ(EntryPayload own, EntryPayload other) =>
         own is NoOp or Command or SessionCommand or OpenSession ? own != other : own.GetType() != other.GetType();

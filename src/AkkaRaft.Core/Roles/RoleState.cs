@@ -19,7 +19,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
 
     protected bool MayCampaign =>
         State.MayBeNeededAsLeader && !State.Writes.HasStalled && !State.HasStaleIncarnation && State.Options.Priority >= 0
-        && State.History.OlderHistory is null;
+        && State.History.OlderHistory is null && State.Stop.Phase == StopPhase.None;
 
     public virtual void Handle(RaftInput input)
     {
@@ -66,7 +66,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
             case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
-            case DiskSpaceChanged or DivergenceChanged or Applied or ApplyThrew or Stopping or LinksChanged or LeaderGone or LeaderMissed:
+            case DiskSpaceChanged or Applied or ApplyThrew or Stopping or LinksChanged or LeaderGone or LeaderMissed:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:
@@ -129,7 +129,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     }
 
     private void ReplyWhenDurable(RequestVote request, bool granted) =>
-        State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted));
+        State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted) { Clock = State.Machine.ClockToSend });
 
     /// <summary>Whether to ignore a candidate, without adopting its term (dissertation, section 4.2.3).</summary>
     /// <remarks>

@@ -19,6 +19,9 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
     private bool _isInProgress;
     private bool _dropsPending;
+
+    /// <summary>Whether a snapshot was asked for while the state waited for a digest.</summary>
+    private bool _isWanted;
     private LogIndex _lastAttempt = state.Commits.CommitIndex;
 
     /// <summary>The sequence number of the pending write that records the last snapshot, or 0.</summary>
@@ -41,13 +44,24 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     public bool IsRecordPending => _recordSequence > 0;
 
-    private LogIndex LastIndex => Last?.LastIncludedIndex ?? LogIndex.Zero;
+    /// <summary>Whether a snapshot is being taken or recorded.</summary>
+    public bool IsBusy => _isInProgress || IsRecordPending;
+
+    /// <summary>
+    /// The least time between two digests of the whole state, and between two checks of it: a second for each 2 MiB of the last snapshot.
+    /// Their cost grows with the state, so this keeps their share of the CPU time constant.
+    /// </summary>
+    public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Last?.OwnBytes ?? 0) / (2 * 1024 * 1024));
+
+    public LogIndex LastIndex => Last?.LastIncludedIndex ?? LogIndex.Zero;
 
     /// <summary>The index of the second-newest snapshot, or 0. The server restarts from here if the newest one is lost.</summary>
     private LogIndex StartBase => _snapshots.Count < 2 ? LogIndex.Zero : _snapshots[0].LastIncludedIndex;
 
     /// <summary>Whether a snapshot can start now. Snapshots include a configuration, so a new server must apply one first.</summary>
-    private bool MayTake => !_isInProgress && _recordSequence == 0
+    private bool MayTake => MayTakeUnchecked && !state.Checks.IsBeforeLastDigest && !state.Checks.IsComparing;
+
+    private bool MayTakeUnchecked => !IsBusy && !state.Health.HasDiverged
         && !state.Configurations.At(LogIndex.Max(state.Commits.LastApplied, state.Log.LastIncludedIndex)).Voters.IsEmpty;
 
     private IEnumerable<SnapshotMetadata> Installing => Followers?.Installing(onlyResponsive: false) ?? [];
@@ -81,7 +95,30 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     public void OnWanted()
     {
-        if (MayTake && state.Commits.LastApplied > LastIndex)
+        _isWanted = !IsBusy && !state.Health.HasDiverged && state.Commits.LastApplied > LastIndex;
+        if (_isWanted && MayTake)
+        {
+            RequestSnapshot();
+        }
+    }
+
+    /// <summary>Takes a snapshot for a follower. It keeps asking, so a snapshot that fails is not tried again at once.</summary>
+    public void OnNeeded()
+    {
+        if (!IsBusy && state.Now >= _replacementNotBefore)
+        {
+            _replacementNotBefore = state.Now + state.Options.ElectionTimeoutMax;
+            OnWanted();
+        }
+    }
+
+    /// <summary>Takes the last snapshot of a graceful shutdown, if the next start would have to run the user's code on old entries.</summary>
+    /// <remarks>No further digest arrives, so an open comparison does not hold it up.</remarks>
+    public void TakeLast()
+    {
+        var isOn = state.Machine.Profile.TakesSnapshots && (state.Options.SnapshotEntries > 0 || state.Options.SnapshotBytes > 0);
+        var isSound = state.Failures.Current is null && !state.Checks.DoubtsState;
+        if (isOn && isSound && MayTakeUnchecked && state.Machine.Summary.LastChange > LastIndex)
         {
             RequestSnapshot();
         }
@@ -118,7 +155,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
         var applied = state.Commits.LastApplied;
         var isDue = IsEnoughFor(snapshotCount: 1, LogIndex.Max(LastIndex, _lastAttempt), applied);
-        if (isDue && IsWorthItsCost(applied))
+        if ((_isWanted && applied > LastIndex) || (isDue && IsWorthItsCost(applied)))
         {
             RequestSnapshot();
         }
@@ -133,7 +170,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
             $"a snapshot was taken at entry {index}, but the commit index is only {state.Commits.CommitIndex}");
         if (_dropsPending || (!IsReplacement(snapshot) && (index <= LastIndex || !state.Log.HasEntry(index))))
         {
-            // A snapshot from the leader or a committed SkipEntry has made this one obsolete.
+            // A snapshot from the leader, a committed SkipEntry or a digest has made this one obsolete.
             Compact();
             return;
         }
@@ -150,7 +187,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         Record(snapshot, installed: false);
     }
 
-    /// <summary>Discards the snapshot in progress, which may include an entry that has since been skipped.</summary>
+    /// <summary>Discards the snapshot in progress, which may include an entry that has since been skipped, or a diverged state.</summary>
     public void DropPending() => _dropsPending = _isInProgress;
 
     public void OnFailed() => _isInProgress = false;
@@ -220,6 +257,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     private void RequestSnapshot()
     {
         _isInProgress = true;
+        _isWanted = false;
         _dropsPending = false;
         _lastAttempt = state.Commits.LastApplied;
         state.Emit(new TakeSnapshot(state.Commits.LastApplied));

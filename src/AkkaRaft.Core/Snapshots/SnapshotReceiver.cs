@@ -17,7 +17,8 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
     public void OnInstallSnapshot(InstallSnapshot request)
     {
         var index = request.Snapshot.LastIncludedIndex;
-        if (state.Log.Holds(index, request.Snapshot.LastIncludedTerm) || index <= state.Commits.CommitIndex)
+        var hasEntries = state.Log.Holds(index, request.Snapshot.LastIncludedTerm) || index <= state.Commits.CommitIndex;
+        if (hasEntries && !ReplacesDivergedState(index))
         {
             // This server already has the entries that the snapshot covers. Leave it to the next AppendEntries to commit them, because only
             // the leader knows whether a later SkipEntry skips one of them.
@@ -89,7 +90,7 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
         }
 
         var index = snapshot.LastIncludedIndex;
-        if (index <= state.Commits.CommitIndex || state.Term.Role == RaftRole.Leader)
+        if ((index <= state.Commits.CommitIndex && !ReplacesDivergedState(index)) || state.Term.Role == RaftRole.Leader)
         {
             // Installing the snapshot would take the state back.
             keeper.Compact();
@@ -104,6 +105,8 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
         }
     }
 
+    private bool ReplacesDivergedState(LogIndex index) => state.Failures.Divergence is not null && index >= state.Failures.FailedAt;
+
     private void ReplaceLog(SnapshotMetadata snapshot)
     {
         var index = snapshot.LastIncludedIndex;
@@ -112,11 +115,13 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
         {
             state.Log.TrimTo(index);
             state.Skips.TrimTo(index);
+            state.Digests.TrimTo(index);
         }
         else
         {
             state.Log.Reset(index, snapshot.LastIncludedTerm);
             state.Skips.CutFrom(LogIndex.Zero);
+            state.Digests.CutFrom(LogIndex.Zero);
             state.Writes.ReplaceLog(state.Commits.CommitIndex, state.Log.LastIndex);
         }
 

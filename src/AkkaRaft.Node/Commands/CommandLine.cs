@@ -86,6 +86,7 @@ internal static class CommandLine
             MemberCommand.Create(),
             AdministrationCommands.CreateTransfer(),
             AdministrationCommands.CreateSkip(),
+            AdministrationCommands.CreateResync(),
             AdministrationCommands.CreateActivate(),
             HandlerCommand.Create(),
             SnapshotCommands.CreateSnapshot(),

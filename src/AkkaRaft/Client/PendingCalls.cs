@@ -525,7 +525,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
-        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateVersion or HandlerChange };
+        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or Resync or ActivateVersion or HandlerChange };
         if (rejection.IsFinal() || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
         {
             Fail(call, rejection);

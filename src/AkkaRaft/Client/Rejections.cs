@@ -8,7 +8,7 @@ internal static class Rejections
     public static bool IsFinal(this Rejection rejection) => rejection.Reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
             or RejectionReason.StateMachineHalted or RejectionReason.TransferFailed or RejectionReason.CommandFailed
-            or RejectionReason.EventBacklog;
+            or RejectionReason.EventBacklog or RejectionReason.VersionNotActive;
 
     public static bool MeansNotLeader(this Rejection rejection) => rejection.Reason
         is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown
@@ -50,6 +50,8 @@ internal static class Rejections
             RejectionReason.OtherHistory =>
                 $"{server} belongs to another history of the cluster. A client switches to it only when its current history is gone",
             RejectionReason.CommandFailed => "the state machine threw an exception, so the command had no effect",
+            RejectionReason.VersionNotActive =>
+                "the state machine cannot apply it yet. Try again when all servers run the new build, and its version is active",
             RejectionReason.EventBacklog =>
                 "an event handler is too far behind. Fix it, skip its event or remove it, or raise akka-raft.max-event-backlog",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",

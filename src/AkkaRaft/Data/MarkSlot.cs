@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
@@ -18,9 +17,6 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     private MarkFile? _file;
     private long _owner;
     private long _id;
-
-    /// <summary>Whether the next start of the server may get another slot.</summary>
-    public bool IsVolatile { get; init; }
 
     public AppliedMark Current { get; private set; }
 
@@ -66,9 +62,8 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
         }
 
         _owner = owner;
-        Current = new AppliedMark(id, new LogIndex(stored[3]), new LogIndex(stored[4]))
+        Current = new AppliedMark(id, new LogIndex(stored[3]))
         {
-            UnrecordedLoss = stored[5] == 0 ? null : new CommandsLost(new LogIndex(stored[5]), new LogIndex(stored[6])),
             Committed = new Promise(new Term(stored[7]), new LogIndex(stored[8])),
         };
         return Current;
@@ -76,12 +71,8 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
 
     public void Store(AppliedMark mark)
     {
-        var loss = mark.UnrecordedLoss;
         var (term, index) = mark.Committed;
-        _file?.Write(slot, [
-            Format, _owner, _id, mark.Applied.Value, mark.Skipped.Value, loss?.First.Value ?? 0, loss?.Last.Value ?? 0,
-            term.Value, index.Value,
-        ]);
+        _file?.Write(slot, [Format, _owner, _id, mark.Applied.Value, 0, 0, 0, term.Value, index.Value]);
         Current = mark;
     }
 }

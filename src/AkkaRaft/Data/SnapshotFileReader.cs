@@ -74,7 +74,6 @@ internal sealed class SnapshotFileReader : ForwardStream
             LastFailedTimer = ProtoReader.Index(header.LastFailedTimer),
             Leader =
                 new NoOp { LeaderBuildId = ProtoReader.Number(header.LeaderBuildId), LeaderMark = ProtoReader.Number(header.LeaderMark) },
-            Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
             Rows = new RowTotals(ProtoReader.Number(header.Rows), header.RowsHash),
             LinkedFiles = header.LinkedFiles.Count == 0 ? [] : header.LinkedFiles.Select(FromProto).ToArray(),

@@ -43,7 +43,6 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             LastFailedTimer = header.LastFailedTimer.Value,
             LeaderBuildId = header.Leader.LeaderBuildId,
             LeaderMark = header.Leader.LeaderMark,
-            Presumed = { header.Presumed.Select(ProtoWriter.Write) },
             Rows = header.Rows.Count,
             RowsHash = header.Rows.Hash,
             LinkedFiles = { header.LinkedFiles.Select(ToProto) },

@@ -34,8 +34,6 @@ internal sealed record SnapshotHeader(
     /// <summary>The no-op of the leader of the last included term.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
 
-    public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
-
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 

@@ -155,7 +155,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void Stops(Term term, string why, Exception? cause) =>
         _log.Error(cause ?? new InvalidOperationException(why), "{Server} term {Term}: stops: {Why}", _server, term.Value, why);
 
-    public void StateMachineHalted(Term term, StateMachineFailure failure, Exception cause) =>
+    public void StateMachineHalted(Term term, StateMachineFailure failure, Exception? cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
 
     /// <summary>
@@ -173,10 +173,14 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void HandlerFailed(Term term, string handler, long position, Exception cause) => _log.About(handler).Warning(
         cause, "{Server} term {Term}: the event handler {Handler} failed at event {Position}", _server, term.Value, handler, position);
 
-    public void Diverged(Term term, StateDivergence divergence) =>
-        At(divergence.FirstDifferent).Error("{Server} term {Term}: {Divergence}", _server, term.Value, divergence.ToString());
+    public void TakesLeadersState(Term term, LogIndex failedAt, LogIndex snapshot) => _log.Warning(
+        "{Server} term {Term}: the state differs from the digest at entry {Index}; replacing it with the leader's state at entry {Snapshot}",
+        _server, term.Value, failedAt.Value, snapshot.Value);
 
-    public void Converged(Term term, LogIndex index) => Info(term, "states are equal again at entry {Index}", index.Value);
+    public void StopsWithoutSnapshot(Term term, LogIndex snapshot) => _log.Warning(
+        "{Server} term {Term}: stopping before the last snapshot is written. The next start replays the entries after {Index}, and halts"
+        + " if its code gives them other results",
+        _server, term.Value, snapshot.Value);
 
     public void ComparisonFailed(Term term, string what, Exception cause) =>
         _log.Error(cause, "{Server} term {Term}: {What}: {Why}", _server, term.Value, what, FailureText.Of(cause));

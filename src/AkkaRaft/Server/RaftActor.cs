@@ -94,7 +94,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         var props = StateMachineActor.PropsOf(setup, stateMachines, _server.Diagnostics, availability, _server.Commands);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
-        _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _batch);
+        _stateMachine = new StateMachineDriver(machine, settings, _server, stateMachines, _reports);
         _snapshots = new SnapshotCoordinator(Context, setup, _server, _peers, machine);
         _problems = new ProblemMonitor(setup, _server, _peers, _stateMachine, availability, Context.System);
         _status = new StatusReporter(
@@ -351,7 +351,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     }
 
     /// <summary>Only these inputs arrive as messages. Any other would bypass the checks of the part that creates it.</summary>
-    private static bool IsFromStateMachine(RaftInput input) => input is Applied or ApplyThrew or RebuildRequested;
+    private static bool IsFromStateMachine(RaftInput input) => input is Applied or ApplyThrew or RebuildRequested or StateDigested;
 
     private void OnStateMachineInput(RaftInput input)
     {
@@ -361,7 +361,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        // The state machine has thrown, or waits for a rebuild.
+        if (input is StateDigested digested)
+        {
+            _stateMachine.OnDigested(digested);
+        }
+
         Step(input with { Now = _server.Now });
         _stateMachine.PublishGauges();
     }
@@ -728,14 +732,13 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void BeginStop()
     {
-        if (_batch.IsClosed)
+        if (_server.Protocol.StopPhase != StopPhase.None)
         {
             return;
         }
 
         _server.Logger.StopsOnPurpose(_server.CurrentTerm);
         SubmitReads();
-        _batch.Close();
         Step(new Stopping(_server.Now));
     }
 
@@ -743,6 +746,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void ContinueStop()
     {
         var phase = _server.Protocol.StopPhase;
+        if (phase >= StopPhase.HandingOver && !_batch.IsClosed)
+        {
+            _batch.Close();
+            Flush();
+        }
+
         if (phase >= StopPhase.Finishing && !_isFinishing)
         {
             _isFinishing = true;
@@ -763,6 +772,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         {
             _server.Logger.StopsUnapplied(_server.CurrentTerm, _server.Protocol.LastApplied.Next, _options.MaxWriteStall);
         }
+        else if (_server.Protocol.StopsWithoutSnapshot)
+        {
+            _server.Logger.StopsWithoutSnapshot(_server.CurrentTerm, _server.SnapshotIndex);
+        }
 
         _isReadyToStop = true;
         Context.Parent.Tell(new ReadyToStop());
@@ -775,6 +788,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
         Command<RequestsServed>(OnAdmissionMessage);
+        Command<ISnapshotOutcome>(outcome => Step(_snapshots.Handle(outcome)));
         Command<DeadlineDue>(OnTimer);
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
@@ -832,5 +846,5 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     }
 }
 
-/// <summary>Tells the server to hand over its leadership, finish its writes, and then send <see cref="ReadyToStop"/>.</summary>
+/// <summary>Tells the server to hand over its leadership, finish its writes, take a snapshot, and then send <see cref="ReadyToStop"/>.</summary>
 internal sealed record PrepareToStop;

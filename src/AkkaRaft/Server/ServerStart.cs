@@ -304,7 +304,10 @@ internal sealed class ServerStart(
     {
         BuildId = stateMachines.BuildId,
         Mark = mark,
-        ForgetsMark = setup.Mark.IsVolatile,
+        ComparisonInterval = stateMachines.HasDigest ? StateDigests.Interval : null,
+        HasCheapDigest = stateMachines.HasCheapDigest,
+        DigestVersion = StateDigests.Version,
+        TakesSnapshots = stateMachines.HasSnapshots && settings.SnapshotDirectory.Length > 0,
         FailsCommands = settings.OnException == OnException.FailCommand,
         LatestVersion = stateMachines.LatestVersion,
         ActivatesVersions = settings.AutoActivateVersion,

@@ -32,6 +32,7 @@ internal sealed class StateMachineFactory : ISpareSource
         BuildId = (_first as IStateMachineWrapper)?.BuildId ?? BuildIds.Of(_first.GetType());
         UsesContext = _first is IWithContext;
         HasCheapDigest = _first is IStateDigest;
+        HasSnapshots = _first is ISnapshotStateMachine;
         HasDigest = _first is IStateDigest or ISnapshotStateMachine;
         Attached = _first as IAttachedStateMachine;
         _commands = TypeSet.Of(_first.CommandType);
@@ -60,6 +61,8 @@ internal sealed class StateMachineFactory : ISpareSource
     public long BuildId { get; }
 
     public bool UsesContext { get; }
+
+    public bool HasSnapshots { get; }
 
     public bool HasDigest { get; }
 

@@ -45,6 +45,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
 
     public bool ApplyIsAtomic => Machine.ApplyIsAtomic;
 
+    public int DigestVersion => StateDigests.Version;
+
     public bool NeedsTime => Machine is ITimedStateMachine { NeedsTime: true };
 
     /// <summary>Creates an empty store for the rows of a state.</summary>
@@ -97,7 +99,6 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
             LastDecided = capture.LastDecided,
             LastFailedTimer = capture.LastFailedTimer,
             Leader = capture.Leader,
-            Presumed = capture.Presumed,
             Context = capture.Context,
             Rows = _tables.Totals,
         };
@@ -128,7 +129,6 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
             LastDecided = header.LastDecided,
             LastFailedTimer = header.LastFailedTimer,
             Leader = header.Leader,
-            Presumed = header.Presumed,
             Context = header.Context,
         };
     }

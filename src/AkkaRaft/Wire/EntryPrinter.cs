@@ -39,6 +39,8 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             SkipEntry skip => Own("skip", new() { ["entry"] = skip.Skipped.Value }),
             ActivateVersion activate => Own("activate-version", new() { ["version"] = activate.Version }),
             CompareStates => Own("compare-states", []),
+            DigestEntry(var compared, var version, var value) =>
+                Own("digest", new() { ["entry"] = compared.Value, ["version"] = version, ["digest"] = value }),
             var other => Own(JsonNamingPolicy.KebabCaseLower.ConvertName(other.GetType().Name), []),
         };
 

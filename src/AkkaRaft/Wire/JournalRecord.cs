@@ -92,8 +92,12 @@ internal static class JournalRecord
             $"A record of {record.Length} bytes with the manifest '{manifest}' is damaged: its checksum does not match.");
     }
 
-    private static int FormatNeededFor(LogEntry entry) =>
-        entry.Payload is ConfigurationChange change ? ClusterFormat.NeededFor(change.Configuration) : ClusterFormat.Base;
+    private static int FormatNeededFor(LogEntry entry) => entry.Payload switch
+    {
+        ConfigurationChange change => ClusterFormat.NeededFor(change.Configuration),
+        DigestEntry or Resync => ClusterFormat.Digests,
+        _ => ClusterFormat.Base,
+    };
 
     private static Proto.JournalOwner OwnerIn(ReadOnlySpan<byte> record) => Proto.JournalOwner.Parser.ParseFrom(Open(record, "jo"));
 }

@@ -80,7 +80,7 @@ internal static partial class ProtoReader
     public static ReportMessage Read(Proto.StateReport report)
     {
         var route = Read(Present(report.Route));
-        return new ReportMessage(route.ClusterId, Read(report, route.From, route.To), [.. report.Digests.Select(Read)])
+        return new ReportMessage(route.ClusterId, Read(report, route.From, route.To))
         {
             Token = report.Token,
         };
@@ -123,7 +123,6 @@ internal static partial class ProtoReader
     public static ReplicatedTimer Read(Proto.SnapshotTimer timer, long number) =>
         new(timer.Name, Read(Present(timer.Command)), Utc(timer.Due), Period(timer.Period), number) { Backoff = Time(timer.Backoff) };
 
-    public static partial PresumedFailure Read(Proto.PresumedFailure failure);
 
     public static ClusterConfiguration Read(Proto.Configuration members) => new(
         members.Voters.Select(Server), members.OutgoingVoters.Select(Server), members.Learners.Select(Server),
@@ -244,7 +243,7 @@ internal static partial class ProtoReader
     private static partial StartAcknowledged Read(Proto.StartAcknowledged message, ServerId from, ServerId to, Term term, Promise promised);
     private static partial StateReport Read(Proto.StateReport report, ServerId from, ServerId to);
     private static partial CommandsLost Read(Proto.CommandsLost lost);
-    private static partial StateDigest Read(Proto.StateDigest digest);
+    private static partial DigestEntry Read(Proto.Digest digest);
 
     [MapperIgnoreTarget(nameof(Answer.QueueDelay))]
     private static partial FailureAnswer Read(Proto.FailureAnswer answer, long id);
@@ -291,13 +290,18 @@ internal static partial class ProtoReader
         { HasFireTimer: true } => FireTimer.Instance,
         { HandlerChange: { } change } when Enum.IsDefined((HandlerAction)change.Action) =>
             new HandlerChange(change.Handler, (HandlerAction)change.Action, Number(change.Position)),
-        { FailCommand: { } failed } => new SkipEntry(Index(failed.Index)) { Error = failed.Error, IsPresumed = failed.IsPresumed },
+        { FailCommand: { } failed } => new SkipEntry(Index(failed.Index)) { Error = failed.Error },
         { CommandsLost: { } lost } => Read(lost),
         { HasCompareStates: true } => CompareStates.Instance,
+        { Digest: { } digest } => Read(digest),
+        { HasResync: true } => Resync.Instance,
         { HasSkipEntry: true } => new SkipEntry(Index(entry.SkipEntry)) { Covers = entry.HasSkipCovers ? entry.SkipCovers : null },
         { HasActivateVersion: true } => new ActivateVersion((int)Number(entry.ActivateVersion)),
         _ => throw Unknown("An entry"),
     };
+
+    private static DigestPosition Read(Proto.DigestPosition? digest) =>
+        digest is null ? default : new DigestPosition(Index(digest.Compared), Index(digest.At));
 
     private static Consistency Read(Proto.Consistency consistency) => (ReadConsistency)consistency.Kind switch
     {

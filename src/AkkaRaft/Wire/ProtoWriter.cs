@@ -45,8 +45,7 @@ internal static partial class ProtoWriter
     [UserMapping(Default = false)]
     public static int WriteFormat(int format) => format == ClusterFormat.Base ? 0 : format;
 
-    public static Proto.StateReport Write(ReportMessage message) =>
-        Write(message.Report, message.Route, message.Digests, message.Token.Reveal());
+    public static Proto.StateReport Write(ReportMessage message) => Write(message.Report, message.Route, message.Token.Reveal());
 
     public static Proto.Relayed Write(Relayed relayed)
     {
@@ -106,7 +105,6 @@ internal static partial class ProtoWriter
         Backoff = timer.Backoff.Ticks,
     };
 
-    public static partial Proto.PresumedFailure Write(PresumedFailure failure);
 
     public static Proto.TermAndVote Write(TermAndVote record, uint format)
     {
@@ -203,7 +201,7 @@ internal static partial class ProtoWriter
         return written;
     }
 
-    private static partial Proto.StateReport Write(StateReport report, Forwarding route, IReadOnlyList<StateDigest> digests, string token);
+    private static partial Proto.StateReport Write(StateReport report, Forwarding route, string token);
     private static partial Proto.AppendEntries Write(AppendEntries message);
     private static partial Proto.AppendEntriesReply Write(AppendEntriesReply message);
     private static partial Proto.PreVote Write(PreVote message);
@@ -226,6 +224,7 @@ internal static partial class ProtoWriter
     private static partial Proto.NoResult ContentOf(NoResultAnswer answer);
     private static partial Proto.FailureAnswer ContentOf(FailureAnswer answer);
     private static partial Proto.CommandsLost ContentOf(CommandsLost lost);
+    private static partial Proto.Digest ContentOf(DigestEntry digest);
     private static partial Proto.AddMember ContentOf(AddMember change);
 
     private static Proto.Entry Write(LogEntry entry)
@@ -249,10 +248,11 @@ internal static partial class ProtoWriter
         FireTimer => new() { FireTimer = true },
         HandlerChange(var name, var action, var position) =>
             new() { HandlerChange = new() { Handler = name, Action = (int)action, Position = position } },
-        SkipEntry { Error: { } error } skip =>
-            new() { FailCommand = new() { Index = skip.Skipped.Value, Error = error, IsPresumed = skip.IsPresumed } },
+        SkipEntry { Error: { } error } skip => new() { FailCommand = new() { Index = skip.Skipped.Value, Error = error } },
         CommandsLost lost => new() { CommandsLost = ContentOf(lost) },
         CompareStates => new() { CompareStates = true },
+        DigestEntry digest => new() { Digest = ContentOf(digest) },
+        Resync => new() { Resync = true },
         SkipEntry { Covers: { } kind } skip => new() { SkipEntry = skip.Skipped.Value, SkipCovers = kind },
         SkipEntry skip => new() { SkipEntry = skip.Skipped.Value },
         ActivateVersion activate => new() { ActivateVersion = activate.Version },
@@ -277,6 +277,10 @@ internal static partial class ProtoWriter
         Reason = failure is UnknownOutcome unknown ? (int)unknown.Reason : (int)((Rejection)failure).Reason,
     };
 
+    private static Proto.DigestPosition? Write(DigestPosition digest) =>
+        digest == default ? null : new() { Compared = digest.Compared.Value, At = digest.At.Value };
+
+    private static long Write(DateTime utc) => utc.Ticks;
     private static long Write(Term term) => term.Value;
     private static long Write(LogIndex index) => index.Value;
     private static long Write(SessionId session) => session.Value;

@@ -17,7 +17,7 @@ public class FailedCommandTests
     private const long Other = 8;
 
     private static readonly StateMachineProfile Profile =
-        new() { BuildId = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0), I(0)) };
+        new() { BuildId = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0)) };
     private static readonly SessionCommand Bad = new(new SessionId(5), Sequence: 1, Acknowledged: 0, Put("bad"));
     private static readonly SkipEntry Decision = new(I(2)) { Error = "it threw" };
 
@@ -29,9 +29,9 @@ public class FailedCommandTests
     {
         var scene = FailedLeader(formerBuild, formerBuild);
 
-        Assert.Empty(Decisions(Report(scene, S4, Ours)));
-        Assert.Empty(Decisions(Report(scene, S2, Ours)));
-        Assert.Equal([Decision], Decisions(Report(scene, S3, Ours)));
+        Assert.Empty(Decisions(Report(scene, S4)));
+        Assert.Empty(Decisions(Report(scene, S2)));
+        Assert.Equal([Decision], Decisions(Report(scene, S3)));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public class FailedCommandTests
     public void A_former_leader_proves_nothing_while_it_may_still_answer_or_after_it_has_forgotten(long term, long issued, long mark)
     {
         var scene = FailedLeader(first: Other);
-        Report(scene, S3, Ours);
+        Report(scene, S3);
 
         var report = Held(S2) with { Term = T(term), LastIssued = I(issued), MarkId = MarkOf(S2) + mark };
 
@@ -77,9 +77,9 @@ public class FailedCommandTests
     public void A_former_leader_that_has_halted_at_an_earlier_entry_counts_unless_it_is_retrying(bool isBlocked)
     {
         var scene = FailedLeader();
-        Report(scene, S3, Ours);
+        Report(scene, S3);
 
-        var effects = Send(scene, Failed(S2, Ours) with { FailedAt = I(1), IsBlocked = isBlocked });
+        var effects = Send(scene, Failed(S2) with { FailedAt = I(1), IsBlocked = isBlocked });
 
         Assert.Equal(isBlocked, Decisions(effects).Any());
     }
@@ -92,63 +92,38 @@ public class FailedCommandTests
         scene.Step(new SubmitAdminEntry(scene.Now, R(1), new SkipEntry(I(2))));
         Send(scene, Held(S3));
 
-        Assert.Equal([new SkipEntry(I(2))], Decisions(Send(scene, Failed(S2, Ours) with { FailedAt = I(1) })));
+        Assert.Equal([new SkipEntry(I(2))], Decisions(Send(scene, Failed(S2) with { FailedAt = I(1) })));
     }
 
     [Fact]
     public void A_failure_from_before_a_term_says_nothing_about_the_leader_of_that_term()
     {
         var scene = FailedLeader(second: Other);
-        Report(scene, S2, Ours);
+        Report(scene, S2);
 
-        Assert.Empty(Decisions([.. Send(scene, Failed(S3, Ours) with { Term = T(1) }), .. Wait(scene, seconds: 10)]));
+        Assert.Empty(Decisions([.. Send(scene, Failed(S3) with { Term = T(1) }), .. Wait(scene, seconds: 10)]));
     }
 
     [Theory]
+    [InlineData(Ours)]
     [InlineData(Other)]
     [InlineData(0)]
-    public void A_silent_leader_with_other_or_unknown_code_halts_the_state_machine_until_it_reports(long buildId)
+    public void A_silent_leader_with_any_code_halts_the_state_machine_until_it_reports(long buildId)
     {
         var scene = FailedLeader(first: buildId);
 
-        Assert.Empty(Decisions([.. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, silent: S2)]));
+        Assert.Empty(Decisions([.. Report(scene, S3), .. Wait(scene, seconds: 11, silent: S2)]));
         Assert.Equal(HaltReason.LeaderUnheard, scene.Server.Halt!.Reason);
 
-        Assert.Equal([Decision], Decisions(Report(scene, S2, Ours)));
+        Assert.Equal([Decision], Decisions(Report(scene, S2)));
     }
 
     [Fact]
-    public void The_code_of_a_silent_leader_speaks_for_it()
+    public void Nothing_is_skipped_while_a_member_answers_heartbeats_and_has_not_reported()
     {
         var scene = FailedLeader();
 
-        Assert.Empty(Decisions(Report(scene, S3, Ours)));
-        Assert.Equal([Decision with { IsPresumed = true }], Decisions(Wait(scene, seconds: 1, silent: S2)));
-    }
-
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public void A_server_without_a_place_for_its_mark_presumes_nothing_about_entries_from_before_its_start(bool forgets, bool isSkipped)
-    {
-        var profile = Profile with { ForgetsMark = forgets };
-        var scene = new Scene(Disk(Members(3), term: 2, log: [1, 1]), Settings with { PreVote = false }, stateMachine: profile);
-        Elect(scene, last: 3);
-        scene.Step(new Applied(scene.Now, I(1)));
-        scene.Step(new ApplyThrew(scene.Now, Failure(2) with { IsOfCommand = true, Leader = new NoOp { LeaderBuildId = Ours } }));
-
-        List<RaftEffect> effects = [.. Report(scene, S2, Ours), .. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, last: 3)];
-
-        Assert.Equal(isSkipped, Decisions(effects).Any());
-        Assert.Equal(isSkipped ? null : HaltReason.LeaderUnheard, scene.Server.Halt?.Reason);
-    }
-
-    [Fact]
-    public void Nothing_is_presumed_while_a_member_answers_heartbeats_and_has_not_reported()
-    {
-        var scene = FailedLeader();
-
-        Assert.Empty(Decisions([.. Report(scene, S3, Ours), .. Wait(scene, seconds: 20)]));
+        Assert.Empty(Decisions([.. Report(scene, S3), .. Wait(scene, seconds: 20)]));
     }
 
     [Theory]
@@ -157,9 +132,9 @@ public class FailedCommandTests
     public void An_entry_that_the_log_or_a_mark_shows_as_applied_is_never_skipped(long inLog, long inMark)
     {
         var scene = FailedLeader(leaderApplied: inLog);
-        Report(scene, S2, Ours);
+        Report(scene, S2);
 
-        Assert.Empty(Decisions([.. Send(scene, Failed(S3, Ours) with { LeaderApplied = I(inMark) }), .. Wait(scene, seconds: 4)]));
+        Assert.Empty(Decisions([.. Send(scene, Failed(S3) with { LeaderApplied = I(inMark) }), .. Wait(scene, seconds: 4)]));
         Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
     }
 
@@ -167,7 +142,7 @@ public class FailedCommandTests
     public void The_entry_that_removes_a_member_records_what_only_that_member_has_applied()
     {
         var scene = FailedLeader();
-        Send(scene, Failed(S2, Ours) with { LeaderApplied = I(2) });
+        Send(scene, Failed(S2) with { LeaderApplied = I(2) });
 
         var entries = scene.Change(1, new RemoveMember(S2)).Written<EntriesAppended>().SelectMany(written => written.Entries);
 
@@ -192,10 +167,12 @@ public class FailedCommandTests
     public void The_leader_waits_for_a_former_leader_that_responds_until_its_state_machine_counts_as_hung()
     {
         var scene = FailedLeader();
-        Send(scene, Held(S3) with { BuildId = Ours, LastIssued = I(3) });
+        Send(scene, Held(S3) with { LastIssued = I(3) });
 
-        Assert.Empty(Decisions([.. Report(scene, S2, Ours), .. Wait(scene, seconds: 29)]));
-        Assert.Equal([Decision with { IsPresumed = true }], Decisions(Wait(scene, seconds: 2)));
+        Assert.Empty(Decisions([.. Report(scene, S2), .. Wait(scene, seconds: 29)]));
+        Assert.Null(scene.Server.Halt);
+        Assert.Empty(Decisions(Wait(scene, seconds: 2)));
+        Assert.Equal(HaltReason.LeaderUnheard, scene.Server.Halt?.Reason);
     }
 
     [Fact]
@@ -207,10 +184,10 @@ public class FailedCommandTests
 
         for (var i = 0; i < 3; i++)
         {
-            effects.AddRange([.. Report(scene, S2, Ours), .. Report(scene, S3, Ours)]);
+            effects.AddRange([.. Report(scene, S2), .. Report(scene, S3)]);
         }
 
-        Assert.Equal([Decision], Decisions([.. effects, .. Wait(scene, seconds: 1), .. Report(scene, S2, Ours)]));
+        Assert.Equal([Decision], Decisions([.. effects, .. Wait(scene, seconds: 1), .. Report(scene, S2)]));
     }
 
     [Fact]
@@ -255,8 +232,8 @@ public class FailedCommandTests
     {
         var scene = FailedLeader(options: Settings with { SnapshotCatchUpEntries = 0 });
         scene.Propose(1);
-        Report(scene, S2, Ours);
-        Assert.Equal([Decision], Decisions(Report(scene, S3, Ours)));
+        Report(scene, S2);
+        Assert.Equal([Decision], Decisions(Report(scene, S3)));
         scene.DiskCatchesUp();
         scene.Accept(S2, match: 6);
         scene.Apply();
@@ -343,9 +320,9 @@ public class FailedCommandTests
     public void A_decision_may_be_larger_than_a_command()
     {
         var scene = FailedLeader(options: Settings with { MaxCommandBytes = 1 });
-        Report(scene, S2, Ours);
+        Report(scene, S2);
 
-        Assert.Equal([Decision], Decisions(Report(scene, S3, Ours)));
+        Assert.Equal([Decision], Decisions(Report(scene, S3)));
     }
 
     [Fact]
@@ -499,17 +476,16 @@ public class FailedCommandTests
     private static long MarkOf(ServerId server) => server.Value[^1];
 
     private static StateReport Held(ServerId member) =>
-        new(member, S1, 0, I(1), I(0), 1, WantsReply: false) { Term = T(3), BuildId = Other, MarkId = MarkOf(member), CommitIndex = I(1) };
+        new(member, S1, 0, I(1), I(0), 1, WantsReply: false) { Term = T(3), MarkId = MarkOf(member), CommitIndex = I(1) };
 
-    private static StateReport PastTheEntry(ServerId member) =>
-        Held(member) with { BuildId = Ours, LastApplied = I(4), EverApplied = I(4) };
+    private static StateReport PastTheEntry(ServerId member) => Held(member) with { LastApplied = I(4) };
 
-    private static StateReport Failed(ServerId member, long buildId) =>
-        Held(member) with { FailedAt = I(2), MaySkip = true, IsBlocked = true, BuildId = buildId, CommitIndex = I(4), LastIssued = I(4) };
+    private static StateReport Failed(ServerId member) =>
+        Held(member) with { FailedAt = I(2), IsBlocked = true, CommitIndex = I(4), LastIssued = I(4) };
 
     private static IReadOnlyList<RaftEffect> Send(Scene scene, StateReport report) => scene.Step(new ReportReceived(scene.Now, report));
 
-    private static IReadOnlyList<RaftEffect> Report(Scene scene, ServerId member, long buildId) => Send(scene, Failed(member, buildId));
+    private static IReadOnlyList<RaftEffect> Report(Scene scene, ServerId member) => Send(scene, Failed(member));
 
     private static IReadOnlyList<RaftEffect> Accept(Scene scene, ServerId follower, long buildId, int priority = 0) => scene.Receive(
         new AppendEntriesReply(follower, S1, T(3), 1, Success: true, scene.Server.LastLogIndex, I(0), I(0), T(0))

@@ -17,7 +17,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     private readonly List<LogEntry> _log = [];
     private readonly ReplicatedState<string> _state;
     private readonly ReplicatedCapture<string> _initial;
-    private Applier<string> _applier;
+    private readonly Applier<string> _applier;
     private AppliedMark _stored;
     private bool _isSlow;
     private bool _isFixed;
@@ -32,6 +32,8 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     bool IStateMachineCode<string>.ApplyIsAtomic => false;
 
     bool IStateMachineCode<string>.NeedsTime => false;
+
+    int IStateMachineCode<string>.DigestVersion => 1;
 
     bool IApplierShell<string>.IsBatchOverdue => _isSlow;
 
@@ -184,63 +186,75 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         Assert.Equal((1, 1), (_state.Summary.Handlers[0].Position, _state.Summary.Handlers[0].Backlog));
     }
 
+    [Fact]
+    public void A_stored_record_of_lost_commands_replays_without_an_effect()
+    {
+        Commit(Put("a"), new CommandsLost(I(1), I(1)), Put("b"));
+
+        Assert.Equal(["a", "b"], _list);
+        Assert.Equal(I(3), _state.LastApplied);
+    }
+
+    [Fact]
+    public void A_digest_holds_later_commands_and_reads_until_the_own_one_is_computed()
+    {
+        Commit(Put("a"), CompareStates.Instance, new DigestEntry(I(2), 1, "x"), Put("b"));
+        Read();
+        Assert.Equal(["a"], _list);
+
+        _applier.OnDigest(I(2), "x");
+
+        Assert.Equal("read a b", _told[^1]);
+        Assert.Empty(_reports.OfType<ApplyThrew>());
+    }
+
+    [Fact]
+    public void Another_digest_fails_its_entry_and_nothing_reads_that_state()
+    {
+        Commit(Put("a"), CompareStates.Instance, new DigestEntry(I(2), 1, "x"), Put("b"));
+        _applier.OnDigest(I(2), "y");
+        Read();
+
+        var failure = Assert.Single(_reports.OfType<ApplyThrew>()).Failure;
+        Assert.Equal((I(3), new Divergence(I(0), I(2), I(2))), (failure.Index, failure.Divergence));
+        Assert.Equal(["a"], _list);
+        Assert.DoesNotContain(_told, told => told.StartsWith("read", StringComparison.Ordinal));
+        Assert.False(_applier.IsReadable);
+    }
+
     [Theory]
-    [InlineData(2, 0, 2)]
-    [InlineData(1, 0, 0)]
-    [InlineData(2, 2, 0)]
-    public void A_presumed_failure_is_a_loss_if_an_earlier_run_has_applied_it(long applied, long skipped, long loss)
+    [InlineData(2, "x", "y")]
+    [InlineData(1, "", "y")]
+    [InlineData(1, "x", null)]
+    public void A_digest_of_another_version_or_one_that_is_missing_halts_nobody(int version, string logged, string? own)
     {
-        _stored = new AppliedMark(5, I(applied), I(skipped));
-        _applier = new Applier<string>(_state, this, _stored);
+        Commit(Put("a"), CompareStates.Instance, new DigestEntry(I(2), version, logged), Put("b"));
+        _applier.OnDigest(I(2), own);
 
-        Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
-
-        Assert.Equal(I(loss), _reports.OfType<Applied>().Last().State.UnrecordedLoss?.Last ?? I(0));
+        Assert.Equal(["a", "b"], _list);
+        Assert.Empty(_reports.OfType<ApplyThrew>());
     }
 
     [Fact]
-    public void The_stored_mark_keeps_a_loss_until_the_log_has_it()
+    public void A_replay_computes_only_the_last_digest()
     {
-        _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
+        Commit(CompareStates.Instance, new DigestEntry(I(1), 1, "x"), Put("a"), CompareStates.Instance, new DigestEntry(I(4), 1, "y"));
 
-        Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
-        Assert.Equal(new AppliedMark(5, I(3), I(2)) { UnrecordedLoss = new CommandsLost(I(2), I(2)) }, _stored with { Committed = default });
-
-        Commit(new CommandsLost(I(2), I(2)));
-        Assert.Equal(new AppliedMark(5, I(4), I(2)) { Committed = new(T(1), I(4)) }, _stored);
-        Assert.True(_state.Summary.Presumed.Single().IsLost);
+        Assert.Equal(["digest at 4"], _told.Where(told => told.StartsWith("digest", StringComparison.Ordinal)));
     }
 
-    [Fact]
-    public void After_a_restart_a_server_reports_its_loss_again_but_not_a_later_command_that_really_failed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_skipped_digest_keeps_the_state_whether_or_not_this_server_has_passed_it(bool hasPassed)
     {
-        var presumed = new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true };
-        EntryPayload[] payloads = [Put("a"), presumed, Decision, presumed];
-        _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
-        Commit(payloads);
+        Commit(Put("a"), CompareStates.Instance, new DigestEntry(I(2), 1, "x"), Put("b"));
+        _applier.OnDigest(I(2), hasPassed ? "x" : "y");
 
-        _log.Clear();
-        _state.Restore(_initial);
-        _applier = new Applier<string>(_state, this, _stored);
-        foreach (var payload in payloads)
-        {
-            Commit(payload);
-        }
+        _applier.Skip(new ApplySkip(I(3), Error: null) { IsOfDigest = true });
 
-        Assert.Equal(new CommandsLost(I(2), I(2)), _reports.OfType<Applied>().Last().State.UnrecordedLoss);
-    }
-
-    [Fact]
-    public void The_state_keeps_only_the_latest_presumed_failures_and_all_that_are_lost()
-    {
-        var presumed = new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true };
-        Commit(presumed, new CommandsLost(I(1), I(1)));
-
-        Commit([.. Enumerable.Repeat(presumed, 300)]);
-        Assert.Equal(301, _state.Summary.Presumed.Count);
-
-        Commit([.. Enumerable.Repeat(presumed with { Original = Put(new string('x', 1 << 20)) }, 5)]);
-        Assert.Equal([I(1), I(305), I(306), I(307)], _state.Summary.Presumed.Select(each => each.Index));
+        Assert.Equal(["a", "b"], _list);
+        Assert.Empty(_reports.OfType<RebuildRequested>());
     }
 
     object IStateMachineCode<string>.Decode(Command command, object? request) => Encoding.UTF8.GetString(command.Data.Span);
@@ -303,7 +317,11 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         var entries = payloads.Select((payload, at) => new LogEntry(I(_log.Count + at + 1), T(1), payload)).ToList();
         _log.AddRange(entries);
-        _applier.Apply(new EntryBatch(entries, [.. entries.Select(entry => entry.Index)], T(1), TimeSpan.Zero));
+        var last = _log.FindLast(entry => entry.Payload is DigestEntry);
+        _applier.Apply(new EntryBatch(entries, [.. entries.Select(entry => entry.Index)], T(1), TimeSpan.Zero)
+        {
+            LastDigest = last is { Payload: DigestEntry digest } ? new DigestPosition(digest.Compared, last.Index) : default,
+        });
     }
 
     private void Rebuild(params LogEntry[] entries)

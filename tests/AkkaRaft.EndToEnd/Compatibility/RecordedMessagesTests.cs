@@ -12,18 +12,24 @@ public sealed class RecordedMessagesTests(WireSamples samples) : IClassFixture<W
     [Theory]
     [MemberData(nameof(Versions))]
     public void Each_message_is_written_as_the_release_wrote_it(string version) =>
-        Assert.All(File.ReadAllLines(new Release(version).Messages), line => Assert.Equal(line, samples.LineOf(NameOf(line))));
+        Assert.All(MessagesOf(version, hasRetiredFields: false), line => Assert.Equal(line, samples.LineOf(NameOf(line))));
 
     [Theory]
     [MemberData(nameof(Versions))]
     public void Each_message_of_the_release_is_read_without_loss(string version) => Assert.All(
-        File.ReadAllLines(new Release(version).Messages),
+        MessagesOf(version, hasRetiredFields: false),
         line => Assert.Equal(BytesOf(line), BytesOf(samples.LineOf(NameOf(line), samples.Read(line)))));
 
     [Theory]
     [MemberData(nameof(Versions))]
+    public void A_message_of_the_release_loses_only_its_retired_fields(string version) => Assert.All(
+        MessagesOf(version, hasRetiredFields: true),
+        line => Assert.Equal(samples.LineOf(NameOf(line)), samples.LineOf(NameOf(line), samples.Read(line))));
+
+    [Theory]
+    [MemberData(nameof(Versions))]
     public void No_field_or_manifest_of_the_release_is_gone_or_has_changed(string version) =>
-        Assert.Empty(File.ReadAllLines(new Release(version).Schema).Except(WireSchema.Lines()));
+        Assert.DoesNotContain(File.ReadAllLines(new Release(version).Schema).Except(WireSchema.Lines()), line => !RetiredFields.Has(line));
 
     [Fact]
     public void Each_message_between_servers_has_a_sample()
@@ -32,6 +38,9 @@ public sealed class RecordedMessagesTests(WireSamples samples) : IClassFixture<W
 
         Assert.Empty(all.Except(WireSamples.All.Values.OfType<PeerMessage>().Select(sample => sample.Message.GetType())));
     }
+
+    private static IEnumerable<string> MessagesOf(string version, bool hasRetiredFields) =>
+        File.ReadAllLines(new Release(version).Messages).Where(line => RetiredFields.Samples.Contains(NameOf(line)) == hasRetiredFields);
 
     private static string NameOf(string line) => line.Split(' ')[0];
 

@@ -18,7 +18,7 @@ namespace AkkaRaft.EndToEnd.Compatibility;
 
 /// <summary>
 /// Messages whose bytes each release records. Their fields have different values, so that a swap shows. Add samples for new messages and
-/// fields, but do not change or remove one.
+/// fields, but do not change or remove one, except for <see cref="RetiredFields"/>.
 /// </summary>
 public sealed class WireSamples : IDisposable
 {
@@ -68,22 +68,22 @@ public sealed class WireSamples : IDisposable
     {
         CommitIndex = new LogIndex(9),
         Term = Term,
-        BuildId = 21,
         MarkId = 22,
-        EverApplied = Index,
         LastSkipped = new LogIndex(3),
         LeaderApplied = Index,
         LastIssued = new LogIndex(9),
-        MaySkip = true,
     };
 
     private static readonly LogEntry[] Decisions =
     [
         new(new LogIndex(8), Term, new NoOp { LeaderBuildId = 21, LeaderMark = 22 }),
-        new(new LogIndex(9), Term, new SkipEntry(Index) { Error = "System.Exception: no", IsPresumed = true }),
+        new(new LogIndex(9), Term, new SkipEntry(Index) { Error = "System.Exception: no" }),
         new(new LogIndex(10), Term, new SkipEntry(Index) { Covers = "System.Exception" }),
         new(new LogIndex(11), Term, new CommandsLost(new LogIndex(3), Index) { IsAccepted = true }),
     ];
+
+    private static readonly LogEntry[] Digests =
+        [new(new LogIndex(8), Term, new DigestEntry(Index, Version: 4, "abc")), new(new LogIndex(9), Term, Resync.Instance)];
 
     private readonly ActorSystem _system =
         ActorSystem.Create("wire", ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }").WithKeyValue());
@@ -109,7 +109,7 @@ public sealed class WireSamples : IDisposable
         ["start-acknowledged"] = Peer(new StartAcknowledged(A, B, Term, 20, 21, new Promise(Earlier, Index))),
         ["join"] = Peer(new JoinRequest(A, B, Term, [A, B, C], [C], 5, Index)),
         ["join-reply"] = Peer(new JoinReply(A, B, Term, Members, Index)),
-        ["state-report"] = new ReportMessage("app", Report with { WantsReply = true }, [new(new LogIndex(6), "abc")]),
+        ["state-report"] = new ReportMessage("app", Report with { WantsReply = true }),
         ["requests"] = new ClientMessage(
         [
             new ProposeRequest(new SessionCommand(new SessionId(11), 5, 4, Command)) { Id = 1, MaxAnswerBytes = 1000 },
@@ -179,8 +179,16 @@ public sealed class WireSamples : IDisposable
         ["backup-taken"] = new BackupTaken(Index, Term),
         ["backup-part"] = new BackupPart("part"u8.ToArray(), new string('a', 64)),
         ["timed-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, TimedEntries, new LogIndex(6), 99)),
-        ["failure-report"] = new ReportMessage("app", FailureReport, []),
-        ["halt-report"] = new ReportMessage("app", Report with { IsBlocked = true, UnrecordedLoss = new(new LogIndex(3), Index) }, []),
+        ["failure-report"] = new ReportMessage("app", FailureReport),
+        ["halt-report"] = new ReportMessage("app", Report with { IsBlocked = true }),
+        ["divergence-report"] = new ReportMessage(
+            "app", FailureReport with { LastAppliedTerm = Earlier, Divergence = new(new LogIndex(2), new LogIndex(6), new LogIndex(4)) }),
+        ["digests"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, Digests, new LogIndex(20), 99)
+        {
+            IsHashOrdered = true,
+            LaterDigest = new(new LogIndex(17), new LogIndex(19)),
+        }),
+        ["vote-with-clock"] = Peer(new RequestVoteReply(A, B, Term, Granted: true) { Clock = DateTime.UnixEpoch }),
         ["decisions"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, Decisions, new LogIndex(6), 99)
         {
             LeaderApplied = new(5),

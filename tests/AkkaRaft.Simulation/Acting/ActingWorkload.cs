@@ -7,7 +7,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>How the user's code behaves during a run.</summary>
 internal enum CodeChanges
 {
-    /// <summary>All servers run one deterministic build. Its bugs stay, and no operator helps.</summary>
+    /// <summary>All servers run one deterministic build. Its bugs stay. An operator helps only if a former leader is gone for good.</summary>
     Never,
 
     /// <summary>New builds fix bugs, and are deployed with graceful shutdowns. There are only mild faults, and no operator helps.</summary>
@@ -217,7 +217,8 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             RepeatLastDecision(server);
         }
 
-        if (code != CodeChanges.RollingUpgrade && server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
+        var hasThrown = code > CodeChanges.RollingUpgrade && server.Core?.Halt?.Failure.Divergence is null;
+        if (hasThrown && server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
         {
             Fix(server.History.Ledger.EntryAt(halt.Failure.Index.Value), server);
             server.Stop("it gets fixed code", restartAfter: Duration.Millisecond);

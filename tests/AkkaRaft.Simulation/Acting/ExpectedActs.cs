@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Simulation;
@@ -26,6 +27,9 @@ internal sealed class ExpectedActs
     private long? _handled;
     private long _history;
 
+    /// <summary>Whether a single timer fires again if the current entry is skipped.</summary>
+    private bool _retriesSingle;
+
     /// <summary>The entry of a timer that has failed, until the entry with the decision about it.</summary>
     private LogIndex? _undecidedTimer;
 
@@ -41,7 +45,13 @@ internal sealed class ExpectedActs
         {
             var entry = ledger.EntryAt(index);
             var isSkipped = ledger.Skips.ContainsKey(index) || ledger.SkippedInBackup.Contains(index);
-            lineage = isSkipped ? LineageWithout(lineage, index) : lineage;
+            var isByOperator = ledger.Skips.TryGetValue(index, out var at) && ledger.EntryAt(at.Value).Payload is SkipEntry { Error: null };
+            _retriesSingle = !isByOperator && ledger.ConfigurationAt(index).Format >= ClusterFormat.Digests;
+
+            // Any other entry that an operator skips becomes a no-op.
+            lineage = isSkipped && (!isByOperator || entry.Payload is FireTimer or SessionCommand)
+                ? LineageWithout(lineage, index)
+                : lineage;
             _now = entry.Time > _now ? entry.Time : _now;
             var wasRegistered = _handled is not null;
             if (!isRefused(entry))
@@ -112,10 +122,11 @@ internal sealed class ExpectedActs
         var act = first.StartedBy.Act!;
         _timers.Remove(first);
         _undecidedTimer = isSkipped ? entry.Index : null;
-        if (act.Timer == TimerUse.Periodic && isSkipped)
+        if (isSkipped && (act.Timer == TimerUse.Periodic || _retriesSingle))
         {
             var failures = first.Failures + 1;
-            var ticks = Math.Min(act.Period.Ticks * Math.Pow(2, failures), 5 * TimeSpan.TicksPerMinute);
+            var start = act.Timer == TimerUse.Periodic ? act.Period.Ticks : TimeSpan.TicksPerSecond / 2;
+            var ticks = Math.Min(start * Math.Pow(2, failures), 5 * TimeSpan.TicksPerMinute);
             _timers.Add(first with { Due = _now.AddTicks((long)ticks), Failures = failures });
         }
         else if (act.Timer == TimerUse.Periodic)

@@ -28,7 +28,6 @@ internal sealed class SimulatedHandler(World world, SimulatedServer server, Simu
         }
 
         var page = events.After(Math.Max(committed, _handled), PageBytes) ?? [];
-        server.OnShown(page);
         foreach (var stored in page.TakeWhile(_ => !world.Acting!.HandlerFails(random)))
         {
             server.History.Invariants.Events.OnHandled(server, stored);

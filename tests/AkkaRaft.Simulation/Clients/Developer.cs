@@ -99,6 +99,11 @@ internal sealed class Developer(World world, SimulationRandom random)
 
     private void Repair(SimulatedServer server, long index)
     {
+        if (server.Core!.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged))
+        {
+            return;
+        }
+
         if (world.AttemptOf(server.History.Ledger.EntryAt(index).Payload)!.Remedy == Remedy.FixedCode)
         {
             _fixedAt.TryAdd((server.History, index), world.Now);

@@ -31,6 +31,15 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     /// <summary>The code that it runs.</summary>
     public Build Build { get; private set; } = Build.First;
 
+    /// <summary>The rule by which this run applies commands; 0 for the first. A server gets the latest one when it starts.</summary>
+    public int Rule { get; private set; }
+
+    /// <summary>A rule that only this server gets when it starts, as from a setting of its own; or null.</summary>
+    public int? Setting { get; set; }
+
+    /// <summary>The mean time that a digest takes.</summary>
+    public long MeanDigestTime { get; set; } = 100 * Duration.Microsecond;
+
     /// <summary>Whether commands with <see cref="Bug.WithoutSetting"/> succeed here.</summary>
     public bool HasSetting { get; set; }
 
@@ -53,19 +62,13 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         MaxFormat = Build.LatestFormat,
         ActivatesVersions = Index % 4 != 3,
         FailsCommands = _world.FailsCommands,
+        ComparisonInterval = _world.ComparisonInterval,
+        DigestVersion = StateMachine.DigestVersion,
+        TakesSnapshots = _world.ComparisonInterval is not null,
         UsesTime = _world.Acting is { IsQuiet: false },
         EventHandlers = _world.Acting is { IsQuiet: false } ? [SimulatedHandler.Name] : [],
         MaxEventBacklogBytes = _world.Acting?.MaxBacklogBytes ?? long.MaxValue,
     };
-
-    /// <summary>The server delivers events. If it no longer has them, its answer exposes the position of its last one.</summary>
-    public void OnShown(IReadOnlyList<StoredEvent>? events)
-    {
-        if (events is not [])
-        {
-            History.Invariants.Outcomes.OnShown(this, events?[^1].Index ?? StateMachine.State.LastApplied);
-        }
-    }
 
     void IApplierShell<StoredAnswer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request) =>
         History.Invariants.BeforeApply(this, entry);
@@ -78,6 +81,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         if (request is Attempt attempt)
         {
             OnEnded(attempt, hasRun: true);
+            History.Invariants.Digests.OnShown(this, "answers a command from");
+            _world.OnAnswered?.Invoke(this);
             _world.Network.Answer(Index, attempt, AnswerTo(attempt, entry, outcome));
         }
     }
@@ -88,9 +93,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     {
     }
 
-    void IApplierShell<StoredAnswer>.Compare(LogIndex index)
-    {
-    }
+    void IApplierShell<StoredAnswer>.Compare(LogIndex index) =>
+        Schedule(EventKind.DigestComputed, _random.Exponential(MeanDigestTime), new ComputedDigest(index, StateMachine.Digest));
 
     /// <summary>The client gets no answer, and gives up or retries.</summary>
     void IApplierShell<StoredAnswer>.Abandon(LogEntry entry, object request, string? haltedBecause)
@@ -125,6 +129,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         }
         else if (effect is RestoreSnapshot)
         {
+            _world.Statistics.StatesReplaced += Core!.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged) ? 1 : 0;
+
             // The snapshot makes the entries before it unnecessary.
             EntriesWaitSince = null;
         }
@@ -197,7 +203,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         switch (effect)
         {
             case Apply apply:
-                _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], term, LocalTime));
+                object?[] requests = [.. apply.Requests.Select(TakeRequest)];
+                _applier.Apply(new EntryBatch(apply.Entries, requests, term, LocalTime) { LastDigest = apply.LastDigest });
                 break;
             case ApplySkip decision:
                 _applier.Skip(decision);
@@ -205,6 +212,9 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             case RetryEntry retry:
                 _world.Statistics.EntriesRetried++;
                 _applier.Retry(retry);
+                break;
+            case ComputedDigest(var index, var digest):
+                _applier.OnDigest(index, digest);
                 break;
             case StateMachineHalted halt:
                 _applier.Halt(halt.Failure.Index, halt.Failure.Description);
@@ -235,6 +245,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         }
 
         OnEnded(attempt, hasRun: true);
+        History.Invariants.Digests.OnShown(this, "answers a read from");
         History.Invariants.Reads.OnServe(this, attempt, serve);
         var answer = new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex) { Page = PageFor(attempt) };
         _world.Network.Answer(Index, attempt, answer);
@@ -243,6 +254,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private void OnHalted(StateMachineHalted halt)
     {
         History.Invariants.Halts.OnHalted(this, halt);
+        History.Invariants.Digests.OnHalted(this, halt);
+        _world.Statistics.Divergences += HaltedAt is null && halt.Failure.Divergence is not null ? 1 : 0;
         HaltedAt ??= _world.Now;
         HandToStateMachine(halt);
     }
@@ -308,7 +321,9 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
         var log = StateMachine.State.Context.Events;
         var events = log.After(position, PageBytes);
-        OnShown(events);
         return new EventPage(events, log.DiscardedUpTo, log.Last);
     }
+
+    /// <summary>It waits in the state machine's mailbox like an effect.</summary>
+    private sealed record ComputedDigest(LogIndex Index, string Digest) : RaftEffect;
 }

@@ -57,7 +57,7 @@ internal sealed partial class SimulatedServer
 
     private void OnRequest(Attempt attempt, bool isForwarded)
     {
-        if (attempt.History != History || _downTimeAfterStop is not null)
+        if (attempt.History != History || Core!.StopPhase >= StopPhase.HandingOver)
         {
             // A client accepts answers only from its own history, and a stopping server accepts no requests.
             return;
@@ -85,7 +85,7 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        if (attempt.Payload is SkipEntry or ActivateVersion)
+        if (attempt.Payload is SkipEntry or ActivateVersion or Resync)
         {
             Step(new SubmitAdminEntry(LocalTime, new RequestId(request), attempt.Payload));
             return;

@@ -1,12 +1,8 @@
-using AkkaRaft.Core.Engine;
-
 namespace AkkaRaft.Simulation;
 
-// State machines that hang, run slowly or diverge.
+// State machines that hang or run slowly.
 internal sealed partial class SimulatedServer
 {
-    private bool _hasDiverged;
-
     /// <summary>The factor by which the state machine is slower than usual.</summary>
     public double ApplySlowness { get; set; } = 1;
 
@@ -29,13 +25,4 @@ internal sealed partial class SimulatedServer
             ScheduleStateMachine();
         }
     }
-
-    /// <summary>Only the verdict is simulated: the state itself stays right, so that the other invariants can still judge it.</summary>
-    public void SetDiverged(bool hasDiverged)
-    {
-        _hasDiverged = hasDiverged;
-        Schedule(EventKind.StatesCompared, after: 0);
-    }
-
-    private void ReportDivergence() => Step(new DivergenceChanged(LocalTime, _hasDiverged));
 }

@@ -43,7 +43,7 @@ internal sealed partial class SimulatedServer
         }
 
         History.Invariants.Snapshots.OnTaken(this, snapshot);
-        History.Invariants.Outcomes.OnShown(this, snapshot.LastIncludedIndex);
+        History.Invariants.Digests.OnShown(this, "takes a snapshot of");
         Disk.BeginSnapshot(snapshot, content);
         Schedule(EventKind.SnapshotWritten, Duration.Millisecond + _random.Exponential(MeanSnapshotTime), snapshot);
     }

@@ -125,6 +125,8 @@ internal sealed partial class SimulatedServer
 
     public bool IsUp => Process is ProcessState.Running or ProcessState.Paused;
 
+    public bool IsStopping => _downTimeAfterStop is not null;
+
     public bool IsLeader => Core is { Role: RaftRole.Leader };
 
     public TimeSpan LocalTime => Clock.At(_world.Now);
@@ -155,6 +157,7 @@ internal sealed partial class SimulatedServer
         }
 
         Build = _world.LatestBuild;
+        Rule = Setting ?? _world.LatestRule;
         NewStateMachine();
         StateMachine.State.Configuration = state.Bootstrap ?? ClusterConfiguration.Empty;
         Process = ProcessState.Running;
@@ -413,8 +416,8 @@ internal sealed partial class SimulatedServer
             case EventKind.StateReport:
                 Step(new ReportReceived(LocalTime, (StateReport)simulatedEvent.Payload!));
                 break;
-            case EventKind.StatesCompared:
-                ReportDivergence();
+            case EventKind.DigestComputed:
+                HandToStateMachine((ComputedDigest)simulatedEvent.Payload!);
                 break;
             case EventKind.DiskCheck:
                 CheckDisk();

@@ -20,11 +20,6 @@ internal static class SnapshotFormat
         writer.Write7BitEncodedInt64(capture.LastFailedTimer.Value);
         writer.Write7BitEncodedInt64(capture.Leader.LeaderBuildId);
         writer.Write7BitEncodedInt64(capture.Leader.LeaderMark);
-        WriteAll(writer, capture.Presumed, presumed =>
-        {
-            writer.Write(presumed.Index.Value);
-            writer.Write(presumed.IsLost);
-        });
         WriteContext(writer, capture.Context);
     }
 
@@ -39,13 +34,8 @@ internal static class SnapshotFormat
             LastDecided = new LogIndex(reader.Read7BitEncodedInt64()),
             LastFailedTimer = new LogIndex(reader.Read7BitEncodedInt64()),
             Leader = new NoOp { LeaderBuildId = reader.Read7BitEncodedInt64(), LeaderMark = reader.Read7BitEncodedInt64() },
-            Presumed = ReadAll(reader, ReadPresumed),
             Context = ReadContext(reader),
         };
-
-        // Nobody reads the command here.
-        PresumedFailure ReadPresumed() =>
-            new(new LogIndex(reader.ReadInt64()), Term.Zero, new Command(0, "", default)) { IsLost = reader.ReadBoolean() };
     }
 
     public static void WriteText(BinaryWriter writer, string? text)

@@ -22,6 +22,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     private readonly World _world;
     private readonly SimulatedServer _server;
     private readonly SortedDictionary<string, RegisterState> _registers = new(StringComparer.Ordinal);
+    private LogIndex _openComparison;
 
     public StateMachine(World world, SimulatedServer server, long eventRetentionBytes)
     {
@@ -43,8 +44,18 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     /// <summary>A hash of the entries that were skipped. Two tallies can be compared only if it is the same.</summary>
     public ulong Lineage { get; private set; }
 
-    /// <summary>The entries with a bug that have succeeded since the state was last exposed.</summary>
-    public List<LogIndex> Unshown { get; } = [];
+    /// <summary>The entries with a bug that have succeeded since the state was restored.</summary>
+    public List<LogIndex> Succeeded { get; } = [];
+
+    public Drift Drift { get; private set; } = Drift.None;
+
+    /// <summary>The comparisons up to here are in a snapshot that was taken before their digests had arrived.</summary>
+    public LogIndex CheckedFrom { get; private set; }
+
+    /// <summary>All of the state, as a comparison sees it.</summary>
+    public string Digest => $"{Hash:x}-{Tally + State.Context.Digest:x}-{Drift}";
+
+    public int DigestVersion => 1;
 
     public int Rules { get; private set; } = 1;
 
@@ -78,10 +89,12 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         {
             case ActCommand(var act, var attempt):
                 Run(index, act, attempt);
+                UseRule(index);
                 return null;
             case Attempt { Input: { } input }:
                 var (register, output) = Model.Apply(_registers.GetValueOrDefault(input.Key), input);
                 _registers[input.Key] = register;
+                UseRule(index);
                 return output;
             case Attempt { Remedy: not null } when !_world.Developer.HasFixed(_server, index.Value):
                 Hash = 0;
@@ -117,7 +130,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     /// <summary>Any other exception is a finding.</summary>
     public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
     {
-        if (cause is InvariantBrokenException or KnownLimitException)
+        if (cause is InvariantBrokenException)
         {
             ExceptionDispatchInfo.Throw(cause);
         }
@@ -137,6 +150,11 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         var succeeded = outcome is { Verdict: not null, Answer.Output.Succeeded: true } ? 1UL : 0UL;
         var told = succeeded + (2UL * (ulong)(outcome.Verdict is { } verdict ? (int)verdict + 1 : 0));
         Hash = Mix(Mix(Mix(Mix(Hash, (ulong)entry.Index.Value), (ulong)entry.Term.Value), told), (ulong)State.SessionCount);
+        if (entry.Payload is CompareStates or DigestEntry)
+        {
+            _openComparison = entry.Payload is CompareStates ? entry.Index : LogIndex.Zero;
+        }
+
         if (entry.Payload is SkippedPayload)
         {
             Lineage = ExpectedActs.LineageWithout(Lineage, entry.Index.Value);
@@ -153,6 +171,12 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         writer.Write(Hash);
         writer.Write(Tally);
         writer.Write(Lineage);
+        if (_world.ComparisonInterval is not null)
+        {
+            writer.Write(Drift.Hash);
+            writer.Write7BitEncodedInt64(LogIndex.Max(CheckedFrom, _server.IsStopping ? _openComparison : LogIndex.Zero).Value);
+        }
+
         writer.Write(_registers.Count);
         foreach (var (key, register) in _registers)
         {
@@ -171,7 +195,10 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     public ReplicatedCapture<StoredAnswer> Restore(SnapshotMetadata snapshot, byte[]? content)
     {
         _registers.Clear();
-        Unshown.Clear();
+        Succeeded.Clear();
+        Drift = Drift.None;
+        CheckedFrom = LogIndex.Zero;
+        _openComparison = LogIndex.Zero;
         if (content is null)
         {
             Hash = EmptyHash;
@@ -185,6 +212,12 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         Hash = reader.ReadUInt64();
         Tally = reader.ReadUInt64();
         Lineage = reader.ReadUInt64();
+        if (_world.ComparisonInterval is not null)
+        {
+            Drift = _world.Drifts.GetValueOrDefault(reader.ReadUInt64(), Drift.None);
+            CheckedFrom = new LogIndex(reader.Read7BitEncodedInt64());
+        }
+
         for (var count = reader.ReadInt32(); count > 0; count--)
         {
             _registers.Add(reader.ReadString(), new RegisterState(SnapshotFormat.ReadText(reader)));
@@ -227,8 +260,18 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
 
         if (act.Bug != Bug.None)
         {
-            Unshown.Add(index);
-            _server.History.Invariants.Outcomes.OnSucceeded(_server, index, act.Bug);
+            Succeeded.Add(index);
+            _server.History.Invariants.Outcomes.OnSucceeded(_server, index);
+        }
+    }
+
+    /// <summary>A changed rule affects a quarter of the commands.</summary>
+    private void UseRule(LogIndex index)
+    {
+        if (_server.Rule != 0 && index.Value % 4 == 0)
+        {
+            Drift = Drift.With(index, _server.Rule);
+            _world.Drifts.TryAdd(Drift.Hash, Drift);
         }
     }
 

@@ -204,9 +204,12 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         // An empty server may form a second cluster even now, before the first leader reaches it. It then waits for an operator.
         return _healed.TrueForAll(server => !configuration.IsMember(server.Id) || server.History.IsSecond
             || (server.Core is { } core && core.LastApplied.Value >= commitBefore && core.Leader == leader.Id
-                && !configuration.Promotable.Contains(server.Id) && core.FailedAt == LogIndex.Zero
+                && !configuration.Promotable.Contains(server.Id) && core.FailedAt == LogIndex.Zero && HasStateOf(leader, server)
                 && (!configuration.IsVoter(server.Id) || !IsPreferred(server, leader))));
     }
+
+    private bool HasStateOf(SimulatedServer leader, SimulatedServer server) => server.Rule == world.LatestRule && !server.IsStopping
+        && server.StateMachine.Drift == leader.StateMachine.Drift.At(server.StateMachine.State.LastApplied);
 
     /// <summary>Leadership stays with the leader's build, whatever the priorities say.</summary>
     private static bool IsPreferred(SimulatedServer server, SimulatedServer leader) =>
@@ -245,6 +248,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     private void Heal(List<SimulatedServer> healed)
     {
         _healed = healed;
+        world.Operator.OnHealed(gone: [.. world.Servers.Except(healed)]);
         var drift = Math.Min(0.02, world.MaxClockDrift ?? 1);
         foreach (var server in world.Running)
         {

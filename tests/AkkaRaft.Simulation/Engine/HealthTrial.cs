@@ -139,14 +139,25 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
 
         // A hang in a rebuild takes ten delays to notice. The next leader waits as long if it throws at one of this leader's entries.
         var mayThrow = world.Acting is not null;
-        if (!world.RunUntil(HasRecovered, world.Now + ((mayThrow ? 21 : 4) * leader.Options.MaxApplyDelay.Ticks) + Bound))
+        var deadline = world.Now + ((mayThrow ? 21 : 4) * leader.Options.MaxApplyDelay.Ticks) + Bound;
+        world.RunUntil(() => HasRecovered() || AwaitsFormerLeader(), deadline);
+
+        // The hanging leader may yet answer the command that has thrown. The halt must end once it has got past it.
+        if (AwaitsFormerLeader())
+        {
+            leader.ReleaseStateMachine();
+        }
+
+        if (!world.RunUntil(HasRecovered, deadline + (leader.StateMachineHangs ? 0 : Bound)))
         {
             throw new InvariantBrokenException("Liveness", $"the state machine of {leader.Id} hangs, and no other server has taken over");
         }
 
         leader.ReleaseStateMachine();
 
-        bool HasRecovered() =>
-            world.Leader is { } next && next != leader && world.Clients.All(client => client.Completed > completed[client.Number]);
+        bool AwaitsFormerLeader() => world.Leader is { Core.Halt.Reason: Core.Engine.HaltReason.LeaderUnheard } next && next != leader;
+
+        bool HasRecovered() => world.Leader is { } next && (next != leader || !leader.StateMachineHangs)
+            && world.Clients.All(client => client.Completed > completed[client.Number]);
     }
 }

@@ -23,11 +23,8 @@ internal sealed class Histories
 
     public ClusterHistory Latest { get; private set; }
 
-    /// <summary>Who has applied each command that has a bug. A restored history has the entries of the former, so all share this.</summary>
-    public Dictionary<LogEntry, HashSet<Success>> Successes { get; } = [];
-
-    /// <summary>The subset of those commands whose effect is in a snapshot or in a delivered event.</summary>
-    public HashSet<LogEntry> Shown { get; } = [];
+    /// <summary>The commands with a bug that a server has applied. A restored history has the entries of the former one.</summary>
+    public HashSet<LogEntry> Successes { get; } = [];
 
     /// <summary>A new history id. As in a real server, it begins with the time of a wall clock, which may be wrong.</summary>
     public long NewName(DateTime wallClock) => HistoryStart.NewId(wallClock, ++_lastName);

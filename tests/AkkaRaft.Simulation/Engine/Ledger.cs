@@ -32,7 +32,7 @@ internal sealed class Ledger
         var skipped = thrown.Select(skip => skip.Key).Concat(former.SkippedInBackup);
         SkippedInBackup = [.. skipped.Where(index => index <= restored.LastIncludedIndex)];
 
-        static bool HasThrown(LogEntry decision) => decision.Payload is SkipEntry { Error: not null, IsPresumed: false };
+        static bool HasThrown(LogEntry decision) => decision.Payload is SkipEntry { Error: not null };
     }
 
     /// <summary>Entries up to here were restored.</summary>

@@ -50,6 +50,11 @@ internal sealed class Run
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
 
+        if (settings.Mutation == CoreMutation.None ? settings.Seed % 4 == 2 : IsOfDigests(settings.Mutation))
+        {
+            planned = FaultPlan.WithOtherRules(planned, _random.Fork(), settings.SafetyTime);
+        }
+
         if (acts == CodeChanges.RollingUpgrade)
         {
             planned = FaultPlan.DrawMild(_random.Fork(), settings.SafetyTime);
@@ -68,6 +73,11 @@ internal sealed class Run
             Acts = acts,
             Trace = trace,
         });
+        if (settings.Mutation == CoreMutation.None ? settings.Seed % 5 != 0 : IsOfDigests(settings.Mutation))
+        {
+            _world.UseDigests(TimeSpan.FromMilliseconds(_random.Pick([200, 1000, 5000])));
+        }
+
         var first = _world.Servers[0].Options;
         _world.MaxClockDrift = first.LeaseReads ? first.MaxClockDrift : null;
         _faults = new FaultInjector(_world, _plan);
@@ -98,11 +108,6 @@ internal sealed class Run
         {
             broken = exception;
             trace?.Note($"BROKEN {exception.Message}");
-        }
-        catch (KnownLimitException limit)
-        {
-            run._world.Statistics.EndedAtKnownLimit++;
-            trace?.Note($"ENDED {limit.Message}");
         }
         catch (Exception unexpected)
         {
@@ -175,6 +180,8 @@ internal sealed class Run
     private static bool IsOfGrowth(CoreMutation mutation) =>
         mutation is CoreMutation.FormWithoutListening or CoreMutation.SecondClusterContinues or CoreMutation.ClientFollowsNewestHistory;
 
+    private static bool IsOfDigests(CoreMutation mutation) => mutation is >= CoreMutation.IgnoreDigests and <= CoreMutation.CheckNoReplay;
+
     private static bool IsOfDecisions(CoreMutation mutation) =>
         mutation is CoreMutation.ApplyBeforeSkip or CoreMutation.SnapshotWithoutVersion or CoreMutation.ActivateWithoutAll;
 
@@ -183,7 +190,7 @@ internal sealed class Run
     {
         CoreMutation.IgnoreKnownSuccess or CoreMutation.IgnoreFormerLeaders or CoreMutation.ForgetMarkAtRestart => CodeChanges.WithBuilds,
         CoreMutation.ApplyBeforeTheLeader => CodeChanges.RollingUpgrade,
-        CoreMutation.ForgetPresumedFailures or CoreMutation.IgnoreLeadersProgress => CodeChanges.AtRandom,
+        CoreMutation.IgnoreLeadersProgress => CodeChanges.AtRandom,
         >= CoreMutation.TimeGoesBack => CodeChanges.Never,
         CoreMutation.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
         _ => settings.Acts ? CodeOf(settings.Seed) : null,
@@ -237,6 +244,7 @@ internal sealed class Run
             server.Disk.MeanLatency = random.Between(200 * Duration.Microsecond, 6 * Duration.Millisecond);
             server.MeanSnapshotTime = random.Between(Duration.Millisecond, 60 * Duration.Millisecond);
             server.MeanApplyTime = random.Between(50 * Duration.Microsecond, 3 * Duration.Millisecond);
+            server.MeanDigestTime = _settings.Seed % 7 == 0 ? server.MeanSnapshotTime : server.MeanApplyTime;
         }
     }
 
@@ -253,6 +261,7 @@ internal sealed class Run
         }
 
         _world.Acting?.Begin();
+        _world.Operator.TakeTurn();
         _world.RunUntil(_settings.SafetyTime);
         _world.Acting?.End();
     }

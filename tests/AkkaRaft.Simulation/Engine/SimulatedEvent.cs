@@ -27,8 +27,11 @@ internal enum EventKind : byte
     /// <summary>To one run of a server: the state machine processes the next item in its queue.</summary>
     StateMachine,
 
-    /// <summary>To one run of a server: it learns whether its state has diverged.</summary>
-    StatesCompared,
+    /// <summary>To one run of a server: the digest of its state is computed.</summary>
+    DigestComputed,
+
+    /// <summary>The operator looks at the servers that have halted.</summary>
+    OperatorTurn,
 
     /// <summary>To one run of a server: check the free disk space.</summary>
     DiskCheck,

@@ -47,10 +47,11 @@ internal sealed class Statistics
     public long Undone;
     public long Deployments;
     public long Rollouts;
-    public long Presumed;
-    public long Lost;
-    public long LossesRecorded;
-    public long EndedAtKnownLimit;
+    public long OperatorSkips;
+    public long Digests;
+    public long Divergences;
+    public long StatesReplaced;
+    public long ChangesAccepted;
 
     /// <summary>What healed servers could do, by <see cref="Prospect"/>.</summary>
     public readonly long[] Prospects = new long[Enum.GetValues<Prospect>().Length];
@@ -102,10 +103,11 @@ internal sealed class Statistics
         Undone += other.Undone;
         Deployments += other.Deployments;
         Rollouts += other.Rollouts;
-        Presumed += other.Presumed;
-        Lost += other.Lost;
-        LossesRecorded += other.LossesRecorded;
-        EndedAtKnownLimit += other.EndedAtKnownLimit;
+        OperatorSkips += other.OperatorSkips;
+        Digests += other.Digests;
+        Divergences += other.Divergences;
+        StatesReplaced += other.StatesReplaced;
+        ChangesAccepted += other.ChangesAccepted;
         for (var i = 0; i < Prospects.Length; i++)
         {
             Prospects[i] += other.Prospects[i];
@@ -125,7 +127,7 @@ internal sealed class Statistics
         + $"{BatchesRetried} batches retried, {GracefulShutdowns} graceful shutdowns, {Rebuilds} rebuilds, "
         + $"{EntriesRetried} entries retried, "
         + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
-        + $"{Presumed} presumed to fail, {Lost} of them lost, {LossesRecorded} losses recorded, {Rollouts} rolling deployments, "
-        + $"{Deployments} deployments of fixed code, {EndedAtKnownLimit} runs ended at the known limit; "
+        + $"{OperatorSkips} skips asked for after a halt, {Rollouts} rolling deployments, {Deployments} deployments of fixed code; "
+        + $"{Digests} digests, {Divergences} divergences, {StatesReplaced} states replaced, {ChangesAccepted} changes accepted; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";
 }

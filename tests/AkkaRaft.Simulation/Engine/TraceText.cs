@@ -102,7 +102,7 @@ internal static class TraceText
 
     private static string Of(StateReport report) =>
         $"applied {report.LastApplied} commit {report.CommitIndex} rules {report.LatestVersion} failed {report.FailedAt}"
-        + $" build {report.BuildId} term {report.Term} ever {report.EverApplied} known {report.LeaderApplied}"
+        + $" term {report.Term} known {report.LeaderApplied}"
         + $" issued {report.LastIssued}{(report.IsBlocked ? " blocked" : "")}";
 
     private static string Of(MemberChange change) => change switch

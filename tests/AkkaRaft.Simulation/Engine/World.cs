@@ -35,6 +35,7 @@ internal sealed class World
         Clients = [.. Enumerable.Range(0, settings.Clients).Select(number => new SimulatedClient(this, number, random.Fork()))];
         Developer = new Developer(this, random.Fork());
         Acting = settings.Acts is { } code ? new ActingWorkload(this, random.Fork(), code) : null;
+        Operator = new Operator(this, random.Fork());
     }
 
     /// <summary>The time since the beginning of the world.</summary>
@@ -53,6 +54,8 @@ internal sealed class World
 
     public Developer Developer { get; }
 
+    public Operator Operator { get; }
+
     /// <summary>Null unless the state machines have time, timers and events.</summary>
     public ActingWorkload? Acting { get; }
 
@@ -61,6 +64,18 @@ internal sealed class World
 
     /// <summary>The code that a server gets when it starts.</summary>
     public Build LatestBuild { get; set; } = Build.First;
+
+    /// <summary>The rule that a server gets when it starts. See <see cref="Drift"/>.</summary>
+    public int LatestRule { get; set; }
+
+    /// <summary>The time between comparisons; null if the servers neither compare their states nor take a snapshot when they stop.</summary>
+    public TimeSpan? ComparisonInterval { get; private set; }
+
+    /// <summary>Each drift by its hash, which is all that a snapshot has of it.</summary>
+    public Dictionary<ulong, Drift> Drifts { get; } = [];
+
+    /// <summary>A scenario's hook: a server answers a command.</summary>
+    public Action<SimulatedServer>? OnAnswered { get; set; }
 
     /// <summary>The entries with an <see cref="Act"/> whose session had expired, or had forgotten the command.</summary>
     public HashSet<LogEntry> RefusedBySession { get; } = [];
@@ -112,7 +127,15 @@ internal sealed class World
 
     public static ServerId IdOf(int index) => Ids[index];
 
+    /// <summary>Gives the servers a build with digests. Call this before they start.</summary>
+    public void UseDigests(TimeSpan interval)
+    {
+        ComparisonInterval = interval;
+        LatestBuild = LatestBuild with { LatestFormat = Core.Membership.ClusterFormat.Latest };
+    }
+
     /// <summary>The running leader of the highest term of a history.</summary>
+    /// <remarks>Without check-quorum, an isolated leader never steps down. It does not count once a later one has committed.</remarks>
     public SimulatedServer? LeaderOf(ClusterHistory history)
     {
         SimulatedServer? leader = null;
@@ -124,7 +147,9 @@ internal sealed class World
             }
         }
 
-        return leader;
+        var isDeposed = leader is { Options.CheckQuorum: false, Core: { } core } && history.Ledger.LastIndex > 0
+            && history.Ledger.LastCommittedIn > core.CurrentTerm;
+        return isDeposed ? null : leader;
     }
 
     public int IndexOf(ServerId id)
@@ -233,6 +258,9 @@ internal sealed class World
                 break;
             case EventKind.DeveloperTurn:
                 Developer.TakeTurn();
+                break;
+            case EventKind.OperatorTurn:
+                Operator.TakeTurn();
                 break;
             case EventKind.ClientTurn:
                 Clients[next.Target].TakeTurn();

@@ -93,8 +93,8 @@ internal enum FaultKind
     /// <summary>A state machine is slow.</summary>
     SlowApply,
 
-    /// <summary>A server is notified that its state has diverged, and later that it is repaired.</summary>
-    Divergence,
+    /// <summary>The code gives other results from the next start on: on one server for a while, or on all of them.</summary>
+    OtherRule,
 
     /// <summary>A server that is not a member is added.</summary>
     Grow,

@@ -229,9 +229,8 @@ internal sealed class FaultInjector
                 }
 
                 return null;
-            case FaultKind.Divergence:
-                target.SetDiverged(true);
-                return () => target.SetDiverged(false);
+            case FaultKind.OtherRule when _world.ComparisonInterval is not null:
+                return new RuleChange(_world, random).Begin(target);
             default:
                 return null;
         }

@@ -57,6 +57,20 @@ internal static class FaultPlan
         return faults;
     }
 
+    /// <summary>The code changes every few seconds, and servers restart in between, as they must to get it.</summary>
+    public static IReadOnlyList<Fault> WithOtherRules(IReadOnlyList<Fault> plan, SimulationRandom random, long until)
+    {
+        FaultKind[] kinds = [FaultKind.OtherRule, FaultKind.OtherRule, FaultKind.Crash, FaultKind.GracefulShutdown, FaultKind.Transfer];
+        var faults = plan.ToList();
+        var meanPause = random.Between(Duration.Second, 6 * Duration.Second);
+        for (var at = random.Exponential(meanPause); at < until; at += random.Exponential(meanPause))
+        {
+            faults.Add(new Fault(faults.Count, random.Pick(kinds), at, random.Exponential(Duration.Second), random.NextULong()));
+        }
+
+        return faults;
+    }
+
     /// <summary>What a rolling deployment must get through without an operator: lost messages, pauses, and killed followers.</summary>
     public static IReadOnlyList<Fault> DrawMild(SimulationRandom random, long until)
     {

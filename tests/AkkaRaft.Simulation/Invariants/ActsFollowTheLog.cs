@@ -32,7 +32,7 @@ internal sealed class ActsFollowTheLog : Invariant
         // A server may apply a command before it learns that it is skipped, but it must have undone that by the time of the decision.
         if (entry.Payload is SkipEntry { Skipped.Value: var skipped } && Ledger.Skips[skipped] == entry.Index)
         {
-            var isUndone = !machine.Unshown.Exists(index => index.Value == skipped);
+            var isUndone = !machine.Succeeded.Exists(index => index.Value == skipped);
             Require(isUndone, server, $"it applies the decision {entry.Index}, and has not skipped entry {skipped}");
         }
     }

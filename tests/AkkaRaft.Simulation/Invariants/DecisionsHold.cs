@@ -40,7 +40,7 @@ internal sealed class DecisionsHold : Invariant
 
         // A server may try a failed command before it learns the decision. ActsFollowTheLog checks that it then undoes it.
         var isSkipped = Ledger.Skips.TryGetValue(index, out var at) && Ledger.EntryAt(at.Value).Payload is SkipEntry { Error: null };
-        Require(entry.Payload is NoOp || !isSkipped, server, $"it applies entry {index}, which is skipped");
+        Require(entry.Payload is NoOp or SkippedPayload || !isSkipped, server, $"it applies entry {index}, which is skipped");
     }
 
     public override void BeforeApply(SimulatedServer server, LogEntry entry)

@@ -28,6 +28,7 @@ internal sealed class InvariantSet
         Outcomes = new OutcomesStay { World = world, History = history };
         LeaderFirst = new LeaderAppliesFirst { World = world, History = history };
         Answers = new AnswersWhatWasAsked { World = world, History = history };
+        Digests = new DigestsHold { World = world, History = history };
         Halts = new NothingHalts { World = world, History = history };
         _all =
         [
@@ -65,6 +66,7 @@ internal sealed class InvariantSet
             Outcomes,
             LeaderFirst,
             Halts,
+            Digests,
         ];
     }
 
@@ -91,6 +93,8 @@ internal sealed class InvariantSet
     public LeaderAppliesFirst LeaderFirst { get; }
 
     public AnswersWhatWasAsked Answers { get; }
+
+    public DigestsHold Digests { get; }
 
     public NothingHalts Halts { get; }
 

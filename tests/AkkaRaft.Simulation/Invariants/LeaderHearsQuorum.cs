@@ -69,5 +69,5 @@ internal sealed class LeaderHearsQuorum : Invariant
 
     private static bool IsOfTheShell(RaftInput input) =>
         input is Applied or SnapshotTaken or SnapshotFailed or SnapshotUnreadable or SnapshotChunkStored or SnapshotReceived
-            or DiskSpaceChanged or DivergenceChanged;
+            or DiskSpaceChanged or StateDigested;
 }

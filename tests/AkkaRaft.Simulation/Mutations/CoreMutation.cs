@@ -123,6 +123,18 @@ internal enum CoreMutation
     /// <summary>A leader activates a new version without waiting for silent members.</summary>
     ActivateWithoutAll,
 
+    /// <summary>A server goes on although its digest differs from the leader's.</summary>
+    IgnoreDigests,
+
+    /// <summary>A server passes the leader's digest while its own is still being computed.</summary>
+    PassDigestUncomputed,
+
+    /// <summary>A server takes a snapshot between a comparison and its digest, so a restart forgives it.</summary>
+    SnapshotWhileComparing,
+
+    /// <summary>A replay does not check the last digest.</summary>
+    CheckNoReplay,
+
     /// <summary>The replicated time follows a leader whose clock is behind. This fault and all below need acts.</summary>
     TimeGoesBack,
 
@@ -158,9 +170,6 @@ internal enum CoreMutation
 
     /// <summary>A follower applies an entry before its leader has.</summary>
     ApplyBeforeTheLeader,
-
-    /// <summary>The state does not keep a command that was presumed to fail, so its loss goes unnoticed.</summary>
-    ForgetPresumedFailures,
 
     /// <summary>A leader's entries do not record what it has applied.</summary>
     IgnoreLeadersProgress,

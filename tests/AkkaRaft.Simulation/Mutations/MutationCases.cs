@@ -22,7 +22,7 @@ internal static class MutationCases
         FormWithMajority => "forming",
         IgnoreIncarnations or ReadmitAsVoter => "lost-disk",
         FailedCommandActs or SnapshotWithoutLeaderBuildId or ApplyBeforeTheLeader => "throws",
-        ApplyBeforeSkip or KeepChangedState or ForgetPresumedFailures => "throws-by-setting",
+        ApplyBeforeSkip or KeepChangedState => "throws-by-setting",
         IgnoreLeadersProgress => "throws-after-restarts",
         IgnoreKnownSuccess or IgnoreFormerLeaders or ForgetMarkAtRestart => "throws-in-new-build",
         UnhealthyLeaderStays => "throws-and-halts",
@@ -34,6 +34,9 @@ internal static class MutationCases
         // No case has replicated timers, new rules on some servers, or an operator who repeats a skip.
         TimeGoesBack or FireTimerEarly or PeriodicTimerCatchesUp or SnapshotWithoutTimers => null,
         ActivateWithoutAll or StopAtRepeatedDecision => null,
+
+        // No case has digests.
+        IgnoreDigests or PassDigestUncomputed or SnapshotWhileComparing or CheckNoReplay => null,
 
         // No case has two clusters at once, or a learner that must campaign.
         FormWithoutListening or SecondClusterContinues or ClientFollowsNewestHistory or IgnoreHistories => null,

@@ -99,14 +99,14 @@ internal static class MutationTable
 
         // Snapshots
         CoreMutation.InstallOverNewerCommit =>
-            [new("Snapshots/SnapshotReceiver.cs", "index <= state.Commits.CommitIndex || state.Term.Role", "state.Term.Role")],
+            [new("Snapshots/SnapshotReceiver.cs", "(index <= state.Commits.CommitIndex && !ReplacesDivergedState(index)) || ", "")],
         CoreMutation.AnswerFormerLeadersRound =>
             [new("Snapshots/SnapshotReceiver.cs", " && incoming.Asked.Term == state.CurrentTerm", "")],
         CoreMutation.SnapshotWithoutSessions =>
             [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
         CoreMutation.SnapshotWithoutVersion =>
             [new("Replicated/ReplicatedState.cs", "UseVersion(capture.StateMachineVersion);", "UseVersion(1);")],
-        CoreMutation.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
+        CoreMutation.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = Leader,", "Leader = NoOp.Instance,")],
         CoreMutation.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
 
         // Rules, time and timers
@@ -115,6 +115,12 @@ internal static class MutationTable
         CoreMutation.TimeGoesBack => [new("Replicated/CommandContext.cs", "if (time > Now)", "if (time != default)")],
         CoreMutation.FireTimerEarly => [new("Replicated/CommandContext.cs", "Timers.FirstDue(Now)", "Timers.First")],
         CoreMutation.PeriodicTimerCatchesUp => [new("Replicated/CommandContext.cs", "OnFired(fired, Now)", "OnFired(fired, fired.Due)")],
+
+        // Digests
+        CoreMutation.IgnoreDigests => [new("Replicated/DigestCheck.cs", "own != logged.Value", "false")],
+        CoreMutation.PassDigestUncomputed => [new("Replicated/Applier.cs", "&& _check.Awaits(digest)", "&& false")],
+        CoreMutation.SnapshotWhileComparing => [new("Snapshots/LogCompactor.cs", " && !state.Checks.IsComparing", "")],
+        CoreMutation.CheckNoReplay => [new("Replicated/Applier.cs", "index == _lastDigest.Compared", "false")],
 
         // Failed commands
         CoreMutation.ApplyBeforeSkip =>
@@ -130,8 +136,7 @@ internal static class MutationTable
         CoreMutation.IgnoreFormerLeaders => [new("Decisions/FailedCommands.cs", "unheard.Count == 0", "true")],
         CoreMutation.IgnoreKnownSuccess => [new("Decisions/FailedCommands.cs", "report.LeaderApplied >= failure.Index", "false")],
         CoreMutation.IgnoreLeadersProgress => [new("Engine/StateMachineView.cs", "{ LeaderApplied = applied }", "{ }")],
-        CoreMutation.ForgetPresumedFailures => [new("Replicated/ReplicatedState.cs", "if (failed.IsPresumed && ", "if (false && ")],
-        CoreMutation.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(_keeper.Mark);", "")],
+        CoreMutation.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(advanced);", "")],
         CoreMutation.ApplyBeforeTheLeader => [new("Roles/FollowerState.cs", "(request.LeaderApplied)", "(request.LeaderCommit)")],
         _ => throw new ArgumentException($"Add {fault} to {nameof(MutationTable)}."),
     };

@@ -11,11 +11,11 @@ internal static class FailedCommandScenarios
     public static IEnumerable<Scenario> All =>
     [
         new("command-fails-with-a-minority-down", FailsWithMinorityDown),
-        new("command-fails-after-its-leader-and-client-die", FailsAfterItsLeaderAndClientDie),
+        new("command-fails-once-its-dead-leader-is-back", FailsOnceItsDeadLeaderIsBack),
         new("command-fails-after-an-upgrade-once-its-leader-is-back", FailsAfterUpgradeOnceItsLeaderIsBack),
         new("command-fails-during-a-transfer", FailsDuringTransfer),
-        new("command-fails-while-its-leader-hangs", FailsWhileItsLeaderHangs),
-        new("leader-that-was-away-undoes-a-lost-command", LeaderThatWasAwayUndoesLostCommand),
+        new("command-fails-once-its-leader-no-longer-hangs", FailsOnceItsLeaderNoLongerHangs),
+        new("success-of-a-leader-that-is-away-stays", SuccessOfLeaderThatIsAwayStays),
         new("follower-never-snapshots-a-failed-command", FollowerNeverSnapshotsFailedCommand),
         new("success-of-a-slow-leader-stays", SuccessOfSlowLeaderStays),
         new("former-leader-passes-two-failed-commands", FormerLeaderPassesTwoFailedCommands),
@@ -41,17 +41,23 @@ internal static class FailedCommandScenarios
         stage.End();
     }
 
-    private static void FailsAfterItsLeaderAndClientDie(Script script)
+    private static void FailsOnceItsDeadLeaderIsBack(Script script)
     {
         var stage = script.Stage(3, acts: CodeChanges.Never);
-        CommitWhileLeaderHangs(stage, stage.StartWithLeader());
+        var leader = stage.StartWithLeader();
+        CommitWhileLeaderHangs(stage, leader);
 
         foreach (var server in stage.Servers)
         {
             server.Stop("it dies", restartAfter: server.IsLeader ? -1 : Duration.Millisecond);
         }
 
-        stage.Await(() => stage.World.Ledger.Skips.Count == 1, 2 * Bound, "the next leader skips the command");
+        stage.Await(() => stage.World.Leader?.HaltedAt is not null, 3 * Bound, "the next leader halts");
+        stage.Check(stage.World.Ledger.Skips.Count == 0, "nothing is skipped on a presumption");
+        leader.ReleaseStateMachine();
+        leader.RestartAfter(0);
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "the command is skipped");
+        stage.RunFor(Bound);
         RequireNoTrace(stage);
         stage.End();
     }
@@ -95,7 +101,7 @@ internal static class FailedCommandScenarios
         stage.End();
     }
 
-    private static void FailsWhileItsLeaderHangs(Script script)
+    private static void FailsOnceItsLeaderNoLongerHangs(Script script)
     {
         var stage = script.Stage(3, acts: CodeChanges.Never);
         var leader = stage.StartWithLeader();
@@ -103,34 +109,31 @@ internal static class FailedCommandScenarios
         CommitWhileLeaderHangs(stage, leader);
 
         var bound = HandOverBound(leader) + leader.Options.HangTimeout.Ticks;
-        stage.Await(() => stage.World.Ledger.Skips.Count == 1, bound, "a follower takes over, and skips the command");
+        stage.Await(() => stage.World.Leader?.HaltedAt is not null, bound + Bound, "a follower takes over, and halts");
+        stage.Check(stage.World.Ledger.Skips.Count == 0, "the former leader may still answer");
+        leader.ReleaseStateMachine();
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "the command is skipped");
+        stage.RunFor(Bound);
         RequireNoTrace(stage);
         stage.End();
     }
 
-    /// <summary>The server restarts before the log has its loss. It must then report no command that has failed in the meantime.</summary>
-    private static void LeaderThatWasAwayUndoesLostCommand(Script script)
+    /// <summary>All servers run one build, and only the leader has the setting that the command needs.</summary>
+    private static void SuccessOfLeaderThatIsAwayStays(Script script)
     {
         var stage = QuietStage(script, CodeChanges.AtRandom);
         var away = stage.StartWithLeader();
         away.HasSetting = true;
         away.HangStateMachine();
-        var lost = Commit(stage, away, Bug.WithoutSetting);
-        Commit(stage, away, Bug.Everywhere);
+        Commit(stage, away, Bug.WithoutSetting);
         stage.Isolate(away);
         away.ReleaseStateMachine();
-        stage.Await(() => stage.World.Ledger.Skips.Count == 2, Bound, "the next leader presumes that both commands have failed");
-        stage.Check(away.StateMachine.Facts.LastEvent == 1, "the former leader has applied the first");
 
-        stage.World.Network.DropsReports = true;
+        stage.Await(() => stage.Others(away).Any(server => server.HaltedAt is not null), 3 * Bound, "the next leader halts");
+        stage.Check(away.StateMachine.Facts.LastEvent == 1, "the former leader has applied the command");
         stage.Rejoin(away);
-        stage.Await(() => away.Core!.State.UnrecordedLoss is not null, Bound, "it finds the loss");
-        stage.Check(away.StateMachine.Facts is { Tally: 0, LastEvent: 0 }, "it has undone the command");
-        away.Stop("it restarts", restartAfter: Duration.Millisecond);
-        stage.World.Network.DropsReports = false;
-        stage.RunFor(Bound);
-        var reported = stage.AwaitLeader().Core!.State.Presumed.Where(each => each.IsLost).Select(each => each.Index);
-        stage.Check(reported.SequenceEqual([lost]), "only the first command is reported as lost");
+        stage.Await(() => stage.World.Leader == away && away.Core!.IsStateCurrent, 2 * Bound, "the former leader leads again");
+        stage.Check(stage.World.Ledger.Skips.Count == 0, "the command stays");
         stage.End();
     }
 

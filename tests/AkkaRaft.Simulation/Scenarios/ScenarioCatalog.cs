@@ -10,7 +10,7 @@ internal static class ScenarioCatalog
             .. ElectionScenarios.All, .. ReplicationScenarios.All, .. ClientScenarios.All, .. OverloadScenario.All,
             .. SessionScenarios.All, .. MembershipScenarios.All, .. DecisionScenarios.All, .. FailedCommandScenarios.All,
             .. SnapshotScenarios.All, .. LeadScenarios.All, .. DiskScenarios.All, .. HistoryScenarios.All, .. SearchScenarios.All,
-            .. InnocentScenarios.All,
+            .. InnocentScenarios.All, .. DigestScenarios.All, .. ClockScenarios.All,
         ];
 
     public static Scenario Named(string name) => All.FirstOrDefault(scenario => scenario.Name == name)

@@ -5,9 +5,9 @@ internal static class SearchScenarios
 {
     public static IEnumerable<Scenario> All =>
     [
-        // The one loss that the guide names. n1 is silent for an election timeout, and applies the command after n2 has given up on it.
+        // n1 is silent for an election timeout, and then applies the command at which n2 has thrown. n2 must not have skipped it.
         Path(
-            "leader-that-was-away-reports-its-loss", "throws-by-setting",
+            "late-success-of-a-silent-leader-stays", "throws-by-setting",
             "n1 risky command", "n1>n3", "n3>n1", "n1>n2", "n2>n1", "n2 timeout", "n2>n3", "n3>n2",
             "n2>n3", "n3>n2", "n2>n3", "n3>n2", "n2>n1", "n1>n2", "n2>n1", "n1>n2",
             "n2 alarm", "n2>n3", "n3>n2", "n1 apply", "n1 crash"),

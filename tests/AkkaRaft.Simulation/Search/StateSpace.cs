@@ -132,7 +132,7 @@ internal sealed class StateSpace
         var result = Step(state, server, input);
         state.Servers[server] = result.Server;
         state.Invariants = result.Invariants;
-        return result.Sent is null ? null : WithMessages(state, result.Sent);
+        return WithMessages(state, result.Sent);
     }
 
     private StepResult Step(ClusterState state, int server, int input)

@@ -86,19 +86,11 @@ internal sealed class StepRunner
         Load(state, index);
         _stepping = index;
         _hasReadOthers = false;
-        try
-        {
-            step(_servers[index]);
-            var sent = TakeEvents();
-            _loaded.Servers[index] = Save(_servers[index]);
-            _loaded.Invariants = _invariantImages.NumberOf(_archive.Save(_invariantRoots));
-            return new StepResult(_loaded.Servers[index], _loaded.Invariants, sent, _hasReadOthers);
-        }
-        catch (KnownLimitException)
-        {
-            Reset();
-            return new StepResult(Unknown, Unknown, Sent: null, _hasReadOthers);
-        }
+        step(_servers[index]);
+        var sent = TakeEvents();
+        _loaded.Servers[index] = Save(_servers[index]);
+        _loaded.Invariants = _invariantImages.NumberOf(_archive.Save(_invariantRoots));
+        return new StepResult(_loaded.Servers[index], _loaded.Invariants, sent, _hasReadOthers);
     }
 
     /// <summary>Lets time run from a state without messages, and throws if the cluster does not recover.</summary>
@@ -110,15 +102,7 @@ internal sealed class StepRunner
             server.Release();
         }
 
-        try
-        {
-            DeadEnds.RequireRecovery(_world, _bounds);
-        }
-        catch (KnownLimitException limit)
-        {
-            _world.Trace?.Note($"ENDED {limit.Message}");
-        }
-
+        DeadEnds.RequireRecovery(_world, _bounds);
         Reset();
     }
 
@@ -231,8 +215,8 @@ internal sealed class StepRunner
 /// <summary>The result of one step of a server.</summary>
 /// <param name="Server">Its next state.</param>
 /// <param name="Invariants">The next state of the invariants.</param>
-/// <param name="Sent">Its messages; null if the path ends at a <see cref="KnownLimitException"/>.</param>
+/// <param name="Sent">Its messages.</param>
 /// <param name="HasReadOthers">Whether an invariant has looked at another server, so that the result holds only with those.</param>
-internal readonly record struct StepResult(int Server, int Invariants, Sent[]? Sent, bool HasReadOthers);
+internal readonly record struct StepResult(int Server, int Invariants, Sent[] Sent, bool HasReadOthers);
 
 internal readonly record struct Sent(int Link, int Message);

@@ -77,13 +77,11 @@ public sealed class ProgramTests : IDisposable
 
         var lines = _output.ToString().TrimEnd().Split(_output.NewLine);
         Assert.Equal("Failed seeds: 2, 5.", lines[^2]);
-        Assert.Equal("6 seeds from 1 on: 1 clean, 2 lost a command, 1 ended early, 2 failed; 0 of them run twice.", lines[^1]);
+        Assert.Equal("6 seeds from 1 on: 4 clean, 2 failed; 0 of them run twice.", lines[^1]);
 
         static RunReport WithOutcomes(RunSettings settings, Trace? trace)
         {
             var report = Run.Of(settings, trace);
-            report.Statistics.EndedAtKnownLimit = settings.Seed is 3 or 4 ? 1 : 0;
-            report.Statistics.Lost = settings.Seed is 4 or 5 or 6 ? 3 : 0;
             return settings.Seed is 2 or 5 ? report with { Broken = new InvariantBrokenException("Liveness", "on purpose") } : report;
         }
     }

@@ -51,14 +51,15 @@ public sealed class HostedStateMachineTests : IDisposable
     [Fact]
     public async Task Divergence_shows_in_readiness_metric_and_log()
     {
-        await using var odd = await StartAsync(0, 3, () => new Ledger(bonus: 1));
         await using TestHost second = await StartAsync(1, 3, () => new Ledger()), third = await StartAsync(2, 3, () => new Ledger());
-        await odd.Client.ProposeAsync(new Deposit("a", 1));
-        await Eventually.IsTrueAsync("the comparison", async () =>
-            (await odd.Client.TakeSnapshotAsync($"akka.tcp://app@127.0.0.1:{_ports[0]}")).Divergence is { Majority.Count: 2 });
+        await using var odd = await StartAsync(0, 3, () => new Ledger(bonus: 1));
+        await second.Client.TransferLeadershipAsync(new Core.ServerId("node1"));
+        await second.Client.ProposeAsync(new Deposit("a", 1));
+        await second.Client.CompareStatesAsync();
+        await Eventually.IsTrueAsync("the halt", async () => (await odd.StatusAsync()).Divergence is not null);
 
         var index = (await odd.StatusAsync()).Divergence!.FirstDifferent;
-        await AssertReportsAsync(odd, $"and {index}: the state on node0 differs from the majority", "diverged_index", index.Value);
+        await AssertReportsAsync(odd, $"to {index} give another state than the one that clients were", "diverged_index", index.Value);
     }
 
     private async Task AssertReportsAsync(TestHost node, string text, string gauge, long value)

@@ -29,7 +29,7 @@ public sealed class MarkFileTests : IDisposable
 
         var found = Run(boot, isGraceful: true);
 
-        Assert.Equal((new LogIndex(7), new LogIndex(2)), (found.Applied, found.Skipped));
+        Assert.Equal(new LogIndex(7), found.Applied);
         Assert.Equal(keepsId, found.Id == stored.Id);
     }
 
@@ -141,22 +141,6 @@ public sealed class MarkFileTests : IDisposable
     }
 
     [Fact]
-    public void A_loss_is_read_back_until_it_is_cleared()
-    {
-        using var file = new MarkFile(_folder.Path, Boot);
-        var slot = new MarkSlot(() => file);
-        var loss = new CommandsLost(new LogIndex(3), new LogIndex(5));
-
-        slot.Store(slot.Open(incarnation: 5, "stream", NewId) with { UnrecordedLoss = loss });
-        Assert.Equal(loss, StoredLoss());
-
-        slot.Store(slot.Current with { UnrecordedLoss = null });
-        Assert.Null(StoredLoss());
-
-        CommandsLost? StoredLoss() => new MarkSlot(() => file).Open(incarnation: 5, "stream", NewId).UnrecordedLoss;
-    }
-
-    [Fact]
     public void A_mark_of_another_format_is_refused_and_left_as_it_is()
     {
         using var file = new MarkFile(_folder.Path, Boot);
@@ -180,7 +164,7 @@ public sealed class MarkFileTests : IDisposable
         var mark = slot.Open(incarnation, "stream", NewId);
         if (applied is { } index)
         {
-            slot.Store(mark with { Applied = new LogIndex(index), Skipped = new LogIndex(2) });
+            slot.Store(mark with { Applied = new LogIndex(index) });
         }
 
         var whileRunning = ReadShared();

@@ -162,13 +162,12 @@ public sealed class StoredFormatTests : IDisposable
     {
         var events = written.Context.Events;
         Assert.True(written.Skipped.SequenceEqual(read.Skipped));
-        Assert.Equal(written.Presumed, read.Presumed);
         Assert.Equal(written.Context.Timers, read.Context.Timers);
         Assert.Equal(events.Events, read.Context.Events.Events);
         Assert.Equal(events.Handlers, read.Context.Events.Handlers);
         Assert.Equal(events, read.Context.Events with { Events = events.Events, Handlers = events.Handlers });
         Assert.Equal(written.Context, read.Context with { Timers = written.Context.Timers, Events = events });
-        Assert.Equal(written, read with { Skipped = written.Skipped, Presumed = written.Presumed, Context = written.Context });
+        Assert.Equal(written, read with { Skipped = written.Skipped, Context = written.Context });
     }
 
     private static void AssertEqual(SessionsCapture<Answer> written, SessionsCapture<Answer> read)

@@ -94,7 +94,7 @@ internal static class StoredValues
     /// <summary>The requests that a server accepts, and what a leader proposes by itself.</summary>
     public static Gen<EntryPayload> Payloads { get; } = Gen.OneOf(
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
-        Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance),
+        Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance, Resync.Instance),
         Counts.Select(EntryPayload (buildId) => new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2 }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         from times in Times.ArrayOf(2)
@@ -104,7 +104,8 @@ internal static class StoredValues
         from error in Errors
         from flag in Flag
         from payload in Gen.Elements<EntryPayload>(
-            new SkipEntry(index) { Error = error, IsPresumed = flag },
+            new SkipEntry(index) { Error = error },
+            new DigestEntry(index, Version: flag ? int.MaxValue : 0, error),
             new SkipEntry(index) { Covers = error },
             new CommandsLost(LogIndex.Zero, index) { IsAccepted = flag })
         select payload);
@@ -188,7 +189,6 @@ internal static class StoredValues
         from buildId in Counts
         from skipped in Gen.Frequency((20, Indexes.UpTo(3)), (1, Indexes.Select(one => Enumerable.Repeat(one, 20_000).ToArray())))
         from context in Contexts
-        from presumed in Commands.UpTo(2)
         select new SnapshotHeader(cluster, index, term, members)
         {
             StateMachineVersion = (int)rules,
@@ -199,7 +199,6 @@ internal static class StoredValues
             LastDecided = decided,
             LastFailedTimer = index,
             Leader = new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2 },
-            Presumed = [.. presumed.Select(command => new PresumedFailure(decided, term, command) { IsLost = isRestored })],
             Context = context,
         };
 

@@ -28,7 +28,8 @@ internal static class AdministrationCommands
     {
         var entry = Parameters.PositiveNumber<long>("ENTRY", "The entry's index, from akkaraft status.");
         var all = Parameters.Flag("--all", "Also skip each later entry that is in the log now and fails with the same type of exception.");
-        return ClientCall.Define("skip", "Permanently skips an entry that the state machine cannot apply.", [entry, all], async call =>
+        const string help = "Permanently skips an entry that the state machine cannot apply. If it is a digest, the changed state is kept.";
+        return ClientCall.Define("skip", help, [entry, all], async call =>
         {
             var index = new LogIndex(call.Get(entry));
             var result = new { skipped = index.Value };
@@ -44,6 +45,14 @@ internal static class AdministrationCommands
             }
         }, RegionScope.OneGroup);
     }
+
+    public static Command CreateResync() =>
+        ClientCall.Define("resync", "Lets the servers that have diverged drop their states, and take the leader's.", [], async call =>
+        {
+            await call.LoginAsync();
+            await call.Client.ResyncAsync();
+            call.Print("The servers that have diverged now take the leader's state.", new { resync = true });
+        }, RegionScope.EachGroup);
 
     public static Command CreateActivate()
     {

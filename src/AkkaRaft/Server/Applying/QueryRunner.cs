@@ -47,7 +47,12 @@ internal sealed class QueryRunner(
 
     public void RunDue() => Rerun([.. due]);
 
-    public void RunAll() => Rerun([.. _waiting]);
+    /// <summary>Makes all waiting queries due, because the state that they waited on has been replaced.</summary>
+    public void WakeAll()
+    {
+        due.Clear();
+        due.AddRange(_waiting);
+    }
 
     public void EndAll(string why)
     {

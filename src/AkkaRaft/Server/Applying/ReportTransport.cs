@@ -5,24 +5,17 @@ using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Server;
 
-/// <summary>Carries the protocol's reports on the state machine between members. Digests and tokens travel with them.</summary>
+/// <summary>Carries the protocol's reports on the state machine between members. Tokens travel with them.</summary>
 internal sealed class ReportTransport(RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
 {
-    private readonly Dictionary<ServerId, IReadOnlyList<StateDigest>> _received = [];
-
     /// <summary>The last term whose leader has sent its token. A leader that restarts has a new token, and a new term.</summary>
     private Term _leaderTokenTerm;
 
-    /// <summary>This server's latest digests.</summary>
-    public List<StateDigest> Digests { get; } = [];
-
     public IEnumerable<ServerId> OtherMembers => server.Protocol.Configuration.Members.Where(member => member != server.Id);
-
-    public IReadOnlyList<StateDigest> DigestsOf(ServerId member) => member == server.Id ? Digests : _received.GetValueOrDefault(member, []);
 
     public void Send(StateReport report)
     {
-        var message = new ReportMessage(settings.ClusterId, report, [.. Digests])
+        var message = new ReportMessage(settings.ClusterId, report)
         {
             Token = stateMachines.Attached is null ? default : stateMachines.MemberTokens.Own,
         };
@@ -35,11 +28,6 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
         foreach (var member in OtherMembers)
         {
             Ask(member);
-        }
-
-        foreach (var removed in _received.Keys.Except(OtherMembers).ToList())
-        {
-            _received.Remove(removed);
         }
     }
 
@@ -60,7 +48,7 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
         }
     }
 
-    /// <summary>Keeps the digests and the token of a message. Returns false if the protocol must not see its report.</summary>
+    /// <summary>Keeps the token of a message. Returns false if the protocol must not see its report.</summary>
     public bool Accept(ReportMessage message)
     {
         var report = message.Report;
@@ -69,7 +57,6 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
             return false;
         }
 
-        _received[report.From] = message.Digests;
         if (report.From == server.Protocol.Leader)
         {
             stateMachines.MemberTokens.OfLeader = message.Token;

@@ -28,7 +28,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly ServerDiagnostics _diagnostics;
     private readonly ITimeProvider _clock;
     private readonly LocalServer _server;
-    private readonly StateDigests _digests;
+    private readonly DigestRunner _digests;
     private readonly StateChecks _checks;
     private readonly UserStateMachine _user;
     private readonly MarkSlot _mark;
@@ -43,6 +43,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly EventOrigins _origins;
     private Applier<Answer> _applier;
     private bool _isRerunQueued;
+
+    /// <summary>Whether the wait of a blocking query has ended while the state could not be read.</summary>
+    private bool _isWaitOver;
     private string? _alarm;
 
     /// <summary>The request of the entry that is being applied, or that has failed.</summary>
@@ -63,7 +66,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         var settings = setup.Settings;
         _clock = setup.Hooks.SchedulerOf(Context.System);
         _diagnostics = diagnostics;
-        _digests = new StateDigests(Context.Parent, setup.Background);
+        _digests = new DigestRunner(self, Context.Parent, setup.Background);
         _checks = new StateChecks(Context.Parent, setup.Background);
         _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer);
         _mark = setup.Mark;
@@ -90,6 +93,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<CaptureState>(OnCapture);
         Receive<ApplySkip>(OnDecision);
         Receive<RetryEntry>(retry => _applier.Retry(retry));
+        Receive<DigestComputed>(OnDigest);
         Receive<StateMachineFailure>(OnHalted);
         Receive<RestoreSnapshot>(OnRestore);
         Receive<RebuildState>(OnRebuild);
@@ -115,6 +119,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     protected override void PostStop()
     {
         _restorer.Stop();
+        _digests.DropNext();
 
         // The rows stay open until each backup has closed its view.
         _user.Dispose();
@@ -161,6 +166,12 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         _applier.Skip(decision);
         Flush();
+    }
+
+    private void OnDigest(DigestComputed computed)
+    {
+        _digests.OnComputed(computed);
+        _applier.OnDigest(computed.Index, computed.Digest);
     }
 
     void IApplierShell<Answer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request)
@@ -241,7 +252,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         // Without a halt, this happens only to a former leader. Its client can ask the new one for the result.
         var reason = haltedBecause is null ? IndeterminateReason.LeadershipLost : IndeterminateReason.StateMachineHalted;
-        Answer answer = entry.Payload is ConfigurationChange or SkipEntry or CommandsLost
+        Answer answer = entry.Payload is ConfigurationChange or SkipEntry
             ? new ResultAnswer(0, entry.Index, null)
             : new FailureAnswer(0, new UnknownOutcome(_replies.Term, null, reason) { Detail = haltedBecause }, null, []);
         Reply((PendingRequest)request, answer);
@@ -337,6 +348,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void WakeQueries()
     {
         _events.WakeIfPublished();
+        if (_isWaitOver)
+        {
+            OnWaitOver();
+        }
+
         if (_dueQueries.Count > 0 && !_isRerunQueued)
         {
             // Rerun the queries after all batches that are already in the mailbox, instead of after each batch.
@@ -346,8 +362,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     }
 
     /// <summary>
-    /// Reruns the blocking queries that are due, if the state may be read. They must not see a state that a failed command has changed.
-    /// They all run again once it is rebuilt.
+    /// Reruns the blocking queries that are due, if the state may be read. They must not see a state that a failed command has changed,
+    /// or one that a digest has yet to confirm.
     /// </summary>
     private void OnRunDueQueries()
     {
@@ -360,6 +376,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private void OnWaitOver()
     {
+        _isWaitOver = !_applier.IsReadable;
         if (_applier.IsReadable)
         {
             _queries.OnWaitOver();
@@ -462,10 +479,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _user.Attach(_server);
         _replies.History = _user.State.History;
         _events.Reset();
-        _queries.RunAll();
-
-        // The wait of a blocking query may have ended while the state could not be read.
-        _queries.OnWaitOver();
+        _queries.WakeAll();
     }
 
     private sealed record RunDueQueries : IDeadLetterSuppression;
@@ -487,5 +501,3 @@ internal sealed record EndWaitingQueries(string Why);
 internal sealed record StateReplaced : IMonitorMessage;
 
 internal sealed record AlarmChanged(string? Alarm) : IProblemReport;
-
-internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;

@@ -2,12 +2,13 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Server;
 
-/// <summary>Feeds the state machine's actor, reports its failures, and watches for hangs and diverged states.</summary>
+/// <summary>Feeds the state machine's actor, reports its failures, and watches for hangs.</summary>
 internal sealed class StateMachineDriver
 {
     /// <summary>How often the server checks its state machine.</summary>
@@ -20,26 +21,23 @@ internal sealed class StateMachineDriver
     private readonly ServerContext _server;
     private readonly StateMachineFactory _stateMachines;
     private readonly ReportTransport _reports;
-    private readonly StateComparison _comparison;
     private readonly HangDetector _hangs;
     private bool _isResting;
 
     public StateMachineDriver(
-        IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines,
-        ReportTransport reports, RequestBatch batch)
+        IActorRef actor, RaftSettings settings, ServerContext server, StateMachineFactory stateMachines, ReportTransport reports)
     {
         _actor = actor;
         _server = server;
         _stateMachines = stateMachines;
         _reports = reports;
         EventHandlers = new EventHandlerTable(settings, server);
-        _comparison = new StateComparison(server, stateMachines, reports, batch, directory);
         _hangs = new HangDetector(settings, server, reports);
     }
 
     public EventHandlerTable EventHandlers { get; }
 
-    public StateDivergence? Divergence => _comparison.Divergence;
+    public StateDivergence? Divergence => StateDivergence.Of(_server.Protocol);
 
     public ServerProblem? ProblemOfState => _stateMachines.Attached?.Problem;
 
@@ -47,7 +45,7 @@ internal sealed class StateMachineDriver
 
     /// <summary>Whether the tick has nothing to watch. A thousand sleeping groups would otherwise keep their node busy.</summary>
     private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, UnhealthyReasons: UnhealthyReasons.None }
-        && Divergence is null && !_comparison.AwaitsDigests && !EventHandlers.HasBacklog;
+        && _server.Protocol.DivergedMembers.Count == 0 && !EventHandlers.HasBacklog;
 
     public void Start()
     {
@@ -72,13 +70,18 @@ internal sealed class StateMachineDriver
     public void Apply(Apply apply)
     {
         _hangs.LastSent = apply.Entries[^1].Index;
-        Tell(new EntryBatch(apply.Entries, apply.Requests, _server.CurrentTerm, _server.Now));
+        Tell(new EntryBatch(apply.Entries, apply.Requests, _server.CurrentTerm, _server.Now) { LastDigest = apply.LastDigest });
     }
 
     public void Restore(RestoreSnapshot restore)
     {
         _hangs.LastSent = restore.Snapshot.LastIncludedIndex;
         _hangs.IsRestoring = true;
+        if (_server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged))
+        {
+            _server.Logger.TakesLeadersState(_server.CurrentTerm, _server.Protocol.FailedAt, restore.Snapshot.LastIncludedIndex);
+        }
+
         Tell(restore);
     }
 
@@ -91,7 +94,7 @@ internal sealed class StateMachineDriver
     public RaftStatus AddTo(RaftStatus status) => status with
     {
         StateMachineFailure = _server.Failure,
-        Divergence = _comparison.Divergence,
+        Divergence = Divergence,
         BuildId = BuildIds.ToText(_stateMachines.BuildId),
         StateMachineVersion = _server.Protocol.State.StateMachineVersion,
         LatestVersion = _stateMachines.LatestVersion,
@@ -102,7 +105,7 @@ internal sealed class StateMachineDriver
 
     /// <summary>Adds the last digest that was computed for a comparison. Computing one here would hold up commands.</summary>
     public RaftStatus AddDigestTo(RaftStatus status) =>
-        _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
+        _server.Protocol.Digest is { Digest: not null } last ? status with { Digest = last.Digest, DigestIndex = last.Index } : status;
 
     /// <summary>Records the state machine's progress. Call this before the protocol learns of it.</summary>
     public void BeforeApplied(Applied applied)
@@ -113,6 +116,14 @@ internal sealed class StateMachineDriver
         }
 
         _hangs.OnApplied();
+    }
+
+    public void OnDigested(StateDigested digested)
+    {
+        if (digested.Digest is not null)
+        {
+            _server.Problems.Clear(ProblemKind.ComparisonFails);
+        }
     }
 
     public void OnSkipped(EntryFailure failure)
@@ -140,34 +151,22 @@ internal sealed class StateMachineDriver
             case StateReplaced:
                 _hangs.IsRestoring = false;
                 break;
-            case StateDigest digest:
-                _comparison.OnDigest(digest);
-                break;
             case ComparisonFailed failed:
-                _comparison.OnFailed(failed);
+                _server.Logger.ComparisonFailed(_server.CurrentTerm, failed.What, failed.Cause);
+                _server.Problems.Report(ProblemKind.ComparisonFails, $"{_server.Id} {failed.What}: {FailureText.Of(failed.Cause)}");
                 break;
             case ReportMessage received when _reports.Accept(received):
                 inputs.Add(new ReportReceived(_server.Now, received.Report));
-                _comparison.Review(isOverdue: false);
                 break;
             case Tick:
                 Start();
                 _reports.AskForLeaderToken();
-                _comparison.OnTick();
                 _hangs.OnTick();
                 EventHandlers.OnTick();
                 break;
         }
 
         PublishGauges();
-
-        // Without a majority nobody knows which state is right, and no other server would serve better.
-        var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_server.Id);
-        if (hasDiverged != _server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged))
-        {
-            inputs.Add(new DivergenceChanged(_server.Now, hasDiverged));
-        }
-
         return inputs;
     }
 
@@ -176,7 +175,7 @@ internal sealed class StateMachineDriver
         Sessions = _server.Protocol.State.Sessions,
         StateMachineVersion = _server.Protocol.State.StateMachineVersion,
         FailedAt = _server.Protocol.AwaitsDecision ? LogIndex.Zero : _server.Protocol.FailedAt,
-        DivergedAt = _comparison.Divergence?.FirstDifferent,
+        DivergedAt = Divergence?.FirstDifferent,
     };
 
     private sealed record Tick : IMonitorMessage;

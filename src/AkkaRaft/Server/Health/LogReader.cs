@@ -109,18 +109,10 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         return default;
     }
 
-    /// <summary>
-    /// Lists the entries from an index on. The state keeps lost commands, so they can be read even after the log has been trimmed.
-    /// </summary>
     private IEnumerable<LogEntry> EntriesFrom(LogIndex first)
     {
-        var trimmed = server.Protocol.LastIncludedIndex;
-        foreach (var lost in server.Protocol.State.Presumed.Where(each => each.IsLost && each.Index >= first && each.Index <= trimmed))
-        {
-            yield return new LogEntry(lost.Index, lost.Term, lost.Command);
-        }
-
-        for (var index = LogIndex.Max(first, trimmed.Next); server.Protocol.EntryAt(index) is { } entry; index = index.Next)
+        var oldest = server.Protocol.LastIncludedIndex.Next;
+        for (var index = LogIndex.Max(first, oldest); server.Protocol.EntryAt(index) is { } entry; index = index.Next)
         {
             yield return entry;
         }

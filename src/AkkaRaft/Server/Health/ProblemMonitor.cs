@@ -15,13 +15,12 @@ internal sealed class ProblemMonitor(
     ServerSetup setup, ServerContext server, PeerTransport peers, StateMachineDriver stateMachine, ServerAvailability availability,
     ActorSystem system)
 {
-    private const int MaxLossesListed = 20;
     private const int MaxOtherContacts = 2;
 
     /// <summary>The problems that the detecting code logs itself, with the exception or the evidence. All others are logged here.</summary>
     private static readonly ProblemKind[] LoggedElsewhere =
     [
-        ProblemKind.DiskFull, ProblemKind.StateMachineHalted, ProblemKind.Diverged, ProblemKind.StatesDisagree, ProblemKind.ComparisonFails,
+        ProblemKind.DiskFull, ProblemKind.StateMachineHalted, ProblemKind.Diverged, ProblemKind.ComparisonFails,
         ProblemKind.StateNotRestorable, ProblemKind.SnapshotsFail, ProblemKind.SnapshotsNotDeleted, ProblemKind.OtherHistory,
         ProblemKind.MemberLost, ProblemKind.JournalFails,
     ];
@@ -45,7 +44,8 @@ internal sealed class ProblemMonitor(
     /// </summary>
     public void UpdateAvailability()
     {
-        var serves = server.Protocol.Serves;
+        // A diverged leader still gets requests, so that its errors can name the way out. But nothing may read its state.
+        var serves = server.Protocol.Serves && !server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged);
         if (serves == _serves)
         {
             return;
@@ -131,7 +131,7 @@ internal sealed class ProblemMonitor(
 
         if (reasons.HasFlag(UnhealthyReasons.Diverged))
         {
-            yield return new(ProblemKind.Diverged, $"{stateMachine.Divergence}");
+            yield return new(ProblemKind.Diverged, server.Failure?.ToString() ?? $"{stateMachine.Divergence}");
         }
 
         if (reasons.HasFlag(UnhealthyReasons.Removed))
@@ -195,16 +195,13 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());
         }
 
-        if (server.Protocol.State.Presumed.Where(each => each.IsLost).Select(each => each.Index).ToList() is [var first, ..] losses)
+        if (server.Protocol.State.FailingTimers is var (count, first))
         {
-            var read = server.Commands.Quote($"log --from {first} --to {losses[^1]}");
-            var accept = server.Commands.Quote($"skip {losses[^1]}");
-            var more = losses.Count > MaxLossesListed ? " and later" : "";
+            var which = count == 1 ? "the timer" : $"{count} timers, among them";
             yield return new(
-                ProblemKind.CommandLost,
-                $"commands that clients may have seen succeed were skipped while the server that had applied them was away ({losses.Count}"
-                + $" in all, at {string.Join(", ", losses.Take(MaxLossesListed))}{more}). Read them with {read}."
-                + $" Send them again if you need them, and then end this report with {accept}");
+                ProblemKind.TimerFails,
+                $"the command of {which} '{first}' has thrown. It is tried again with a backoff of up to five minutes. The leader's log has"
+                + " the exception. Remove its cause, or cancel the timer");
         }
 
         if (stateMachine.ProblemOfState is { } problem)
@@ -238,6 +235,14 @@ internal sealed class ProblemMonitor(
             yield return new(
                 ProblemKind.ClockBehind,
                 $"the clock of {Id} is {lag.TotalMinutes:0} minutes behind the state machine's time. Check the clocks of all members");
+        }
+
+        if (-server.Protocol.ClockLag is var lead && lead > MaxClockLag)
+        {
+            yield return new(
+                ProblemKind.ClockAhead,
+                $"the clock of {Id} is {lead.TotalMinutes:0} minutes ahead of a majority's, so the state machine's time does not follow it."
+                + " Check the clocks of all members");
         }
 
         var unlisted = server.Protocol.Configuration.Voters.Except(setup.Settings.Members.Select(member => member.Id)).ToList();

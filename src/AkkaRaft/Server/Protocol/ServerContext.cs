@@ -56,12 +56,6 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     /// <summary>The last entry in the latest snapshot, or 0.</summary>
     public LogIndex SnapshotIndex => Protocol.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;
 
-    /// <summary>
-    /// The least time between two digests of the whole state, and between two checks of it: a second for each 2 MiB of the last snapshot.
-    /// Their cost grows with the state, so this keeps their share of the CPU time constant.
-    /// </summary>
-    public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Protocol.Snapshot?.OwnBytes ?? 0) / (2 * 1024 * 1024));
-
     public void Open(ProtocolView protocol) => _protocol = protocol;
 
     public void OnRoleChanged(RoleChanged changed)

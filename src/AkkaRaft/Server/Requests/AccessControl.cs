@@ -62,7 +62,7 @@ internal sealed class AccessControl(
                 // These pass it in WhyLeaderDenies.
                 return null;
             case ProposeRequest { Entry: CompareStates }:
-                // Followers request comparisons too, and forward them without a token.
+                // Followers of format 3 request comparisons too, and forward them without a token.
                 return request.IsForwarded && !RelayedCaller.IsOnlyReachedHere(request.Client) ? null : Check(request);
             case TakeSnapshotRequest or FormClusterRequest:
                 return Check(request);
@@ -169,7 +169,7 @@ internal sealed class AccessControl(
 
     private static bool IsAdministrative(PendingRequest request) =>
         request.Message is TransferRequest or ChangeMembersRequest
-            or ProposeRequest { Entry: SkipEntry { Error: null } or ActivateVersion or HandlerChange };
+            or ProposeRequest { Entry: SkipEntry { Error: null } or Resync or ActivateVersion or HandlerChange };
 
     private Rejection? Check(PendingRequest request) =>
         gate.MayAdminister(request) ? null : Rejection.Of(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);

@@ -29,8 +29,9 @@ internal sealed class LeaderWrites(
     public static bool IsProposal(PendingRequest write) =>
         write.Entry is SessionCommand or Command or OpenSession or CloseSession or HandlerChange;
 
-    /// <summary>Whether a write is a skip, an activation or a comparison.</summary>
-    public static bool IsDecision(PendingRequest write) => write.Entry is SkipEntry { Error: null } or ActivateVersion or CompareStates;
+    /// <summary>Whether a write is a skip, an activation, a resync or a comparison.</summary>
+    public static bool IsDecision(PendingRequest write) =>
+        write.Entry is SkipEntry { Error: null } or ActivateVersion or Resync or CompareStates;
 
     /// <summary>Queues the proposals for <see cref="TakeProposals"/>. Returns the inputs for the other writes, which do not wait.</summary>
     public IReadOnlyList<RaftInput> Add(List<PendingRequest> writes)
@@ -215,6 +216,11 @@ internal sealed class LeaderWrites(
         {
             return Rejection.Of(RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
         }
+        catch (SerializationException cause) when (server.Protocol.HasMixedBuilds)
+        {
+            var why = $"the members run different builds, and that of the leader cannot read it: {FailureText.Of(cause)}";
+            return Rejection.Of(RejectionReason.VersionNotActive, why);
+        }
         catch (SerializationException cause)
         {
             var reason = cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable;
@@ -272,7 +278,7 @@ internal sealed class LeaderWrites(
         }
 
         var why = $"{command.GetType().Name} requires version {required} of the state machine, but version {active} is active";
-        return Rejection.Of(RejectionReason.InvalidCommand, why);
+        return Rejection.Of(RejectionReason.VersionNotActive, why);
     }
 }
 

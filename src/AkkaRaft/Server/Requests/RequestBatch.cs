@@ -68,9 +68,6 @@ internal sealed class RequestBatch(
         }
     }
 
-    /// <summary>Adds a write of the server itself. It needs no permission, and gets no answer.</summary>
-    public void AddOwn(ClientRequest write) => PutBack([new PendingRequest(write, ActorRefs.Nobody)]);
-
     /// <summary>Takes back the writes that a former leader has not proposed. They are older than those in the batch.</summary>
     public void PutBack(IReadOnlyList<PendingRequest> writes)
     {

@@ -98,7 +98,7 @@ internal sealed record ServerSetup(RaftSettings Settings)
     private static string ContactOf(ActorSystem system, IActorRef supervisor) =>
         supervisor.Path.ToStringWithAddress(((ExtendedActorSystem)system).Provider.DefaultAddress);
 
-    private MarkSlot CreateMark() => Data is null ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
+    private MarkSlot CreateMark() => Data is null ? new MarkSlot() : new MarkSlot(OpenMarks);
 
     private MarkFile OpenMarks() => _marks ??= new MarkFile(Data!.Path, MarkFile.CurrentBoot());
 }

@@ -60,7 +60,7 @@ internal sealed class SnapshotCoordinator
 
     public void Capture(TakeSnapshot take)
     {
-        var withCheck = _checkedAt is not { } last || _server.Now - last >= _server.StateScanInterval;
+        var withCheck = _checkedAt is not { } last || _server.Now - last >= _server.Protocol.StateScanInterval;
         if (withCheck)
         {
             _checkedAt = _server.Now;

@@ -8,7 +8,8 @@ namespace AkkaRaft.Wire.Json;
 
 /// <summary>
 /// Hashes a snapshot whose format only the state machine knows. The hash ignores order, because any part may be an unordered dictionary.
-/// JSON is hashed by its structure, gzip by its decompressed content, and any other format by how often each byte value occurs.
+/// JSON is hashed by its structure, gzip by its decompressed content, and any other format by how often each byte value occurs. As
+/// in <see cref="ValueDigest"/>, a member of a JSON snapshot counts only once it is set.
 /// </summary>
 internal sealed class BytesDigest : ForwardStream
 {
@@ -35,7 +36,7 @@ internal sealed class BytesDigest : ForwardStream
                 case { } json:
                     using (var document = JsonDocument.Parse(json))
                     {
-                        return Of(document.RootElement);
+                        return OfSnapshot(document.RootElement);
                     }
             }
         }
@@ -53,6 +54,16 @@ internal sealed class BytesDigest : ForwardStream
             .Aggregate(UInt128.Zero, (sum, member) => sum + ValueDigest.Combine(ValueDigest.Of(member.Name), Of(member.Value))),
         JsonValueKind.Array => json.EnumerateArray().Aggregate(UInt128.One, (sum, item) => sum + ValueDigest.Combine(1, Of(item))),
         _ => XxHash128.HashToUInt128(JsonMarshal.GetRawUtf8Value(json)),
+    };
+
+    /// <remarks>An object may be a dictionary. A key whose value is null, zero or empty is then ignored too.</remarks>
+    private static UInt128 OfSnapshot(JsonElement json) => json.ValueKind switch
+    {
+        JsonValueKind.Object => json.EnumerateObject().Aggregate(UInt128.Zero, (sum, member) =>
+            OfSnapshot(member.Value) is var hash && hash == 0 ? sum : sum + ValueDigest.Combine(ValueDigest.Of(member.Name), hash)),
+        JsonValueKind.Array => json.EnumerateArray().Aggregate(UInt128.Zero, (sum, item) => sum + ValueDigest.Combine(1, OfSnapshot(item))),
+        JsonValueKind.Null or JsonValueKind.False => 0,
+        _ => JsonMarshal.GetRawUtf8Value(json) is [(byte)'0'] or [(byte)'"', (byte)'"'] ? 0 : Of(json),
     };
 
     public override void Write(ReadOnlySpan<byte> buffer)

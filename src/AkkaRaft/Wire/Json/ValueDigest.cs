@@ -11,7 +11,8 @@ namespace AkkaRaft.Wire.Json;
 
 /// <summary>
 /// Hashes the parts of a value that are serialized to JSON. The hash ignores the order of dictionaries, sets and properties. It also
-/// ignores properties that are null, zero or empty, so adding a property does not change the hash until the property is set.
+/// ignores properties that are null, zero or empty, so adding a property does not change the hash until the property is set. The hash of
+/// a state also ignores a property that has its <see cref="InitialValues"/>. Rows store their hashes, so theirs must stay as it is.
 /// </summary>
 internal static class ValueDigest
 {
@@ -20,16 +21,19 @@ internal static class ValueDigest
 
     private static readonly ConcurrentDictionary<Type, bool> Sets = new();
 
-    public static UInt128 Of(object? value, Type declared) => DeepStack.Run(() => Of(value, declared, 0));
+    /// <summary>For each type in a state, the hashes of its initial values.</summary>
+    private static readonly ConcurrentDictionary<JsonTypeInfo, UInt128[]> InitialHashes = new();
+
+    public static UInt128 Of(object? value, Type declared) => DeepStack.Run(() => Of(value, declared, new Walk(IsOfState: true)));
 
     /// <summary>Hashes a value on this thread, which is much quicker. The caller must know that the value is not nested deeply.</summary>
-    public static UInt128 OfShallow(object value, Type declared) => Of(value, declared, 0);
+    public static UInt128 OfShallow(object value, Type declared) => Of(value, declared, new Walk(IsOfState: false));
 
     public static UInt128 Combine(UInt128 first, UInt128 second) => XxHash128.HashToUInt128(MemoryMarshal.AsBytes([first, second]));
 
     public static UInt128 Of(string text) => text.Length == 0 ? 0 : XxHash128.HashToUInt128(MemoryMarshal.AsBytes(text.AsSpan()));
 
-    private static UInt128 Of(object? value, Type declared, int depth)
+    private static UInt128 Of(object? value, Type declared, Walk walk)
     {
         switch (value)
         {
@@ -43,18 +47,18 @@ internal static class ValueDigest
                 return Of(number.ToString("G29", CultureInfo.InvariantCulture));
             case DateTimeOffset time:
                 return (ulong)time.UtcTicks;
-            case not null when depth > DeepStack.MaxDepth:
+            case not null when walk.Depth > DeepStack.MaxDepth:
                 throw new SerializationException($"{JsonShape.NameOf(declared)} is nested more than {DeepStack.MaxDepth} levels deep.");
         }
 
         var info = RaftJson.States.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
         if (info.Kind == JsonTypeInfoKind.Object)
         {
-            return OfObject(value, info, depth + 1);
+            return OfObject(value, info, walk.Deeper);
         }
 
         var element = OrdinalOrderConverter.Handles(info.Type) ? info.Type.GenericTypeArguments[^1] : info.ElementType;
-        return element is not null && value is IEnumerable items ? OfCollection(items, element, depth + 1) : OfJson(value, info);
+        return element is not null && value is IEnumerable items ? OfCollection(items, element, walk.Deeper) : OfJson(value, info);
     }
 
     /// <summary>Gives the same hash as <see cref="OfJson"/>, without the cost of the serializer.</summary>
@@ -68,30 +72,36 @@ internal static class ValueDigest
     private static UInt128 OfJson(object value, JsonTypeInfo info) =>
         JsonSerializer.SerializeToUtf8Bytes(value, info) is not [(byte)'0'] and var json ? XxHash128.HashToUInt128(json) : 0;
 
-    private static UInt128 OfObject(object value, JsonTypeInfo declared, int depth)
+    private static UInt128 OfObject(object value, JsonTypeInfo declared, Walk walk)
     {
         var type = value.GetType();
         var info = type == declared.Type ? declared : RaftJson.States.GetTypeInfo(type);
         var sum = declared.PolymorphismOptions is { } polymorphism ? OfDiscriminator(polymorphism, type) : 0;
         JsonElement? json = null;
-        foreach (var property in info.Properties)
+        var initial = walk.IsOfState ? InitialHashes.GetOrAdd(info, InitialHashesOf) : [];
+        for (var i = 0; i < info.Properties.Count; i++)
         {
+            var property = info.Properties[i];
             if (property.Get is { } get && get(value) is var member && property.ShouldSerialize?.Invoke(value, member) != false)
             {
                 var hash = member is null || property.CustomConverter is null
-                    ? Of(member, property.PropertyType, depth)
+                    ? Of(member, property.PropertyType, walk)
                     : BytesDigest.Of((json ??= JsonSerializer.SerializeToElement(value, info)).GetProperty(property.Name));
-                sum += hash == 0 && property.ShouldSerialize is null ? 0 : Combine(Of(property.Name), hash);
+                var isUnset = property.ShouldSerialize is null && hash == (i < initial.Length ? initial[i] : 0);
+                sum += isUnset ? 0 : Combine(Of(property.Name), hash);
             }
         }
 
         return sum;
     }
 
+    private static UInt128[] InitialHashesOf(JsonTypeInfo info) =>
+        [.. InitialValues.Of(info).Select((value, i) => Of(value, info.Properties[i].PropertyType, new Walk(IsOfState: false)))];
+
     private static UInt128 OfDiscriminator(JsonPolymorphismOptions polymorphism, Type type) =>
         Of($"{polymorphism.DerivedTypes.FirstOrDefault(each => each.DerivedType == type).TypeDiscriminator}");
 
-    private static UInt128 OfCollection(IEnumerable items, Type element, int depth)
+    private static UInt128 OfCollection(IEnumerable items, Type element, Walk walk)
     {
         var isUnordered = Sets.GetOrAdd(items.GetType(), IsSet);
         UInt128 hash = 0;
@@ -99,7 +109,7 @@ internal static class ValueDigest
         {
             foreach (DictionaryEntry entry in map)
             {
-                hash += Combine(Of(entry.Key, entry.Key.GetType(), depth), Of(entry.Value, element, depth));
+                hash += Combine(Of(entry.Key, entry.Key.GetType(), walk), Of(entry.Value, element, walk));
             }
 
             return hash;
@@ -107,7 +117,7 @@ internal static class ValueDigest
 
         foreach (var item in items)
         {
-            hash = isUnordered ? hash + Combine(1, Of(item, element, depth)) : Combine(hash, Of(item, element, depth));
+            hash = isUnordered ? hash + Combine(1, Of(item, element, walk)) : Combine(hash, Of(item, element, walk));
         }
 
         return hash;
@@ -115,4 +125,9 @@ internal static class ValueDigest
 
     private static bool IsSet(Type type) =>
         type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ISet<>));
+
+    private readonly record struct Walk(bool IsOfState, int Depth = 0)
+    {
+        public Walk Deeper => this with { Depth = Depth + 1 };
+    }
 }

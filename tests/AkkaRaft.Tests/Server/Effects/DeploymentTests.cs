@@ -41,67 +41,46 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_leader_that_comes_back_too_late_makes_every_status_report_the_loss(bool isLogTrimmed)
+    [InlineData(1)]
+    [InlineData(300)]
+    public async Task Commands_that_only_a_dead_leader_has_answered_halt_the_others_until_it_is_back(int commands)
+    {
+        var leader = await SucceedOnTheLeaderAlone(commands);
+        var others = await HaltWithout(leader);
+        var refused = await Assert.ThrowsAsync<QueryFailedException>(Rings);
+        Assert.Equal(RejectionReason.StateMachineHalted, refused.Reason);
+
+        _mayStumble = true;
+        await Restart(leader);
+
+        await Await(() => others.All(server => Status(server).StateMachineFailure is null), "the end of the halt");
+        await AwaitMembers();
+        Assert.All(Members, server => Assert.Equal(commands, Status(server).LastEventPosition));
+    }
+
+    [Fact]
+    public async Task An_operator_can_give_up_a_command_that_only_a_dead_leader_has_answered()
     {
         var leader = await SucceedOnTheLeaderAlone();
-        var index = Status(leader).LastApplied;
-        var others = await SkipWithout(leader);
-        await (isLogTrimmed ? CompactLogs(others) : Task.CompletedTask);
+        var others = await HaltWithout(leader);
 
-        await Restart(leader);
-        await Await(() => Members.All(server => LossOn(server) is not null), "the report of the loss");
-        await CompactLogs();
-        await RestartAll();
-        await Await(() => Members.All(server => LossOn(server) is not null), "the report after a restart");
+        await Await(Client.RemoveMemberAsync(leader));
+        await Await(Client.SkipEntryAsync(Status(await AwaitLeader()).StateMachineFailure!.Index));
 
-        Assert.Contains($"akkaraft log --from {index} --to {index}`.", LossOn(leader)!.Description);
-        Assert.EndsWith($"akkaraft skip {index}`", LossOn(leader)!.Description);
-        Assert.Equal("stumble", Assert.Single(await ReadLog(others[0], index, index)).Name);
-        await Await(Client.SkipEntryAsync(index));
-        await Await(() => Members.All(server => LossOn(server) is null), "the end of the report");
+        await AssertSkipped(events: 0, others);
     }
 
     [Fact]
-    public async Task All_lost_commands_of_a_burst_are_reported_at_once()
-    {
-        var leader = await SucceedOnTheLeaderAlone(commands: 300);
-        await SkipWithout(leader);
-
-        await Restart(leader);
-        await Await(() => Members.All(server => LossOn(server) is not null), "the report of the loss");
-
-        Assert.Contains("(300 in all, at ", LossOn(leader)!.Description);
-    }
-
-    [Fact]
-    public async Task A_leader_whose_snapshot_has_the_lost_command_reports_it_before_it_stops()
-    {
-        var leader = await SucceedOnTheLeaderAlone();
-        await Await(Client.TakeSnapshotAsync(AddressOf(leader)));
-        var others = await SkipWithout(leader);
-
-        await Restart(leader);
-
-        await Await(
-            () => others.All(server => LossOn(server) is not null) && Status(leader).DownReason is not null, "the report and the stop");
-    }
-
-    [Fact]
-    public async Task A_leader_that_comes_back_and_has_not_applied_the_command_reports_nothing()
+    public async Task A_command_that_a_dead_leader_has_not_answered_is_skipped_once_it_says_so()
     {
         await Announce("before");
         await StoreEverywhere(new Stumble());
         var leader = await AwaitLeader();
-        await Crash(leader);
-        await Advance(TimeSpan.FromSeconds(8));
-        await AssertSkipped(events: 1, [.. Members.Except([leader])]);
+        await HaltWithout(leader);
 
         await Restart(leader);
 
         await AssertSkipped(events: 1, Members);
-        Assert.All(Members, server => Assert.Null(LossOn(server)));
     }
 
     [Fact]
@@ -437,14 +416,13 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     /// <summary>Returns the other members.</summary>
-    private async Task<List<ServerId>> SkipWithout(ServerId leader)
+    private async Task<List<ServerId>> HaltWithout(ServerId leader)
     {
         var others = Members.Except([leader]).ToList();
         _mayStumble = false;
         await Crash(leader);
         Network.Heal();
-        await Advance(TimeSpan.FromSeconds(2));
-        await AssertSkipped(events: 0, others);
+        await AwaitHalt(await AwaitLeader());
         return others;
     }
 
@@ -456,8 +434,6 @@ public sealed class DeploymentTests : AgendaKit
             await Advance(TimeSpan.FromSeconds(2));
         }
     }
-
-    private ServerProblem? LossOn(ServerId server) => Status(server).Problems.FirstOrDefault(each => each.Kind == ProblemKind.CommandLost);
 
     private Task AwaitHalt(IReadOnlyList<ServerId> servers) =>
         Await(() => servers.All(server => Status(server).StateMachineFailure is not null), "the halt");

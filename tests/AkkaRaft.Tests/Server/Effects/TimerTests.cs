@@ -107,7 +107,7 @@ public sealed class TimerTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_timer_whose_command_throws_counts_as_fired_and_the_next_one_fires()
+    public async Task A_single_timer_whose_command_throws_is_reported_and_fires_again_until_it_succeeds()
     {
         AllowExceptions<InvalidOperationException>();
         await Remind("bad", Minute);
@@ -116,6 +116,13 @@ public sealed class TimerTests : AgendaKit
         await FastForward(2 * Minute);
 
         Assert.Equal("good", Assert.Single(await Rings()).Name);
-        Assert.All(Members, server => Assert.Equal((0, 1), (Status(server).PendingTimers, Status(server).LastEventPosition)));
+        Assert.All(Members, server => Assert.Equal((1, 1), (Status(server).PendingTimers, Status(server).LastEventPosition)));
+        Assert.Contains("the timer 'bad' has thrown", Assert.Single(Status(Members[0]).Problems).Description);
+
+        await UpgradeAll(() => new Agenda(isFixed: true));
+        await FastForward(2 * Minute);
+
+        Assert.Equal(["good", "bad"], (await Rings()).Select(rang => rang.Name));
+        Assert.All(Members, server => Assert.Equal((0, 0), (Status(server).PendingTimers, Status(server).Problems.Count)));
     }
 }

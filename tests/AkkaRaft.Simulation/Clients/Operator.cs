@@ -1,0 +1,110 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>
+/// Follows the advice of a server that has halted at a digest, or at a command about which a former leader cannot be asked. It does
+/// nothing for a halt that must end by itself.
+/// </summary>
+internal sealed class Operator(World world, SimulationRandom random)
+{
+    private readonly long _delay = random.Pick([300, 1500]) * Duration.Millisecond;
+
+    /// <summary>The members that will never be back, or null while faults go on. An operator would remove them.</summary>
+    private IReadOnlyList<SimulatedServer>? _gone;
+
+    private IEnumerable<ServerId> Gone => _gone?.Select(server => server.Id) ?? [];
+
+    public void OnHealed(IReadOnlyList<SimulatedServer> gone) => _gone = gone;
+
+    public void TakeTurn()
+    {
+        foreach (var server in world.Servers.Where(each => each is { Process: ProcessState.Running, IsAsking: false, IsStopping: false }))
+        {
+            if (server.Core!.Halt is { } halt && world.Now - server.HaltedAt > _delay)
+            {
+                Help(server, halt);
+            }
+            else if (_gone is not null && server.Rule != world.LatestRule)
+            {
+                server.BeginStop(restartAfter: Duration.Millisecond);
+            }
+        }
+
+        world.Schedule(world.Now + random.Exponential(300 * Duration.Millisecond), new SimulatedEvent(EventKind.OperatorTurn, 0));
+    }
+
+    private void Help(SimulatedServer server, StateMachineHalted halt)
+    {
+        if (halt.Failure.Divergence is null)
+        {
+            SkipIfLeaderIsAway(server, halt);
+        }
+        else if (server.Rule != (server.Setting ?? world.LatestRule))
+        {
+            server.BeginStop(restartAfter: Duration.Millisecond);
+        }
+        else if (world.LeaderOf(server.History) is { Process: ProcessState.Running, Core.Halt: null } leader)
+        {
+            world.Developer.Propose(leader, Resync.Instance);
+        }
+        else if (server.IsLeader)
+        {
+            Accept(server, halt);
+        }
+    }
+
+    private void Accept(SimulatedServer leader, StateMachineHalted halt)
+    {
+        // Going back to an earlier rule is the other way out.
+        if (_gone is null && random.Chance(0.5))
+        {
+            world.LatestRule = random.Below(world.LatestRule + 1);
+        }
+        else if (halt.AppliedBy.Except(Gone).Intersect(leader.Log.Configuration.Learners).ToList() is [var learner, ..])
+        {
+            world.Administrator.Change(leader, new PromoteMember(learner));
+        }
+        else if (!halt.AppliedBy.Except(Gone).Any())
+        {
+            world.Statistics.ChangesAccepted++;
+            Skip(leader, halt.Failure.Index);
+        }
+    }
+
+    /// <summary>Where the code changes, <see cref="ActingWorkload"/> deploys a fix instead.</summary>
+    private void SkipIfLeaderIsAway(SimulatedServer server, StateMachineHalted halt)
+    {
+        var isOwnJob = world.Acting?.Changes is CodeChanges.Never or CodeChanges.RollingUpgrade && halt.Reason == HaltReason.LeaderUnheard;
+        if (isOwnJob && _gone is not null && server.History.Invariants.Halts.IsLeaderAway(server, halt.Failure.Index))
+        {
+            world.Statistics.OperatorSkips++;
+            Skip(server, halt.Failure.Index);
+        }
+    }
+
+    /// <summary>Every member must agree. Stopping those that are gone stands for their removal, which would change the prospects.</summary>
+    private void Skip(SimulatedServer leader, LogIndex index)
+    {
+        var gone = _gone?.Where(server => leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
+        if (gone.Count == 0 || gone.Contains(leader))
+        {
+            world.Developer.Propose(leader, new SkipEntry(index));
+            return;
+        }
+
+        foreach (var server in _gone!)
+        {
+            server.Stop("it is removed", restartAfter: -1);
+            server.RestartAfter(-1);
+        }
+
+        if (!world.Servers.Any(server => server.IsUp && server.History == leader.History && server.StateMachine.LastIndex >= index.Value))
+        {
+            leader.ProposeUnchecked(new SkipEntry(index));
+        }
+    }
+}
