@@ -71,7 +71,7 @@ groups:
       - alert: AkkaRaftStatesDiverged
         expr: raft_state_diverged_index > 0
         labels: { severity: critical }
-        annotations: { summary: "Members have different states at entry {{ $value }}." }
+        annotations: { summary: "A member has halted: its state differs from the leader's at entry {{ $value }}." }
       - alert: AkkaRaftApplyBehind
         expr: raft_apply_backlog > 10000
         for: 5m

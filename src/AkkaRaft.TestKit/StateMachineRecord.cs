@@ -65,7 +65,7 @@ internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, Ev
 
     void IStateMachineObserver.OnStarting(StateMachineFactory stateMachines) => StateMachines = stateMachines;
 
-    void IStateMachineObserver.OnTimer(LogIndex index, string name) => _lastTimer = new FiredTimer(index, name);
+    void IStateMachineObserver.OnTimer(LogIndex index, string name, bool isRetry) => _lastTimer = new FiredTimer(index, name, isRetry);
 
     void IStateMachineObserver.OnCommand(Command command) => _command = command;
 
@@ -73,11 +73,12 @@ internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, Ev
 
     void IStateMachineObserver.OnThrew(LogEntry entry, object? command, Exception cause)
     {
-        var isFirst = exceptions.AddOfEntry(server, entry, cause);
+        var isRetry = _lastTimer is { IsRetry: true } timer && timer.Index == entry.Index;
+        var isFirst = !isRetry && exceptions.AddOfEntry(server, entry, cause);
         trace.OnFailed(server, new EntryThrew(entry.Index, command ?? entry.Payload.GetType().Name, TimerAt(entry.Index), cause), isFirst);
     }
 
     private string? TimerAt(LogIndex index) => _lastTimer?.Index == index ? _lastTimer.Name : null;
 
-    private sealed record FiredTimer(LogIndex Index, string Name);
+    private sealed record FiredTimer(LogIndex Index, string Name, bool IsRetry);
 }

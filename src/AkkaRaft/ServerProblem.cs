@@ -44,7 +44,7 @@ public enum ProblemKind
     /// <summary>The state machine has halted at an entry. See <see cref="RaftStatus.StateMachineFailure"/>.</summary>
     StateMachineHalted,
 
-    /// <summary>The state differs from that of a majority. See <see cref="RaftStatus.Divergence"/>.</summary>
+    /// <summary>The state contradicts a digest in the log. See <see cref="RaftStatus.StateMachineFailure"/>.</summary>
     Diverged,
 
     /// <summary>The server was removed from the cluster.</summary>
@@ -56,7 +56,7 @@ public enum ProblemKind
     /// <summary>A violated invariant or damaged data has stopped a running server. It stays down until its process restarts.</summary>
     ServerDown,
 
-    /// <summary>Other members have diverged, or no majority agrees on the state.</summary>
+    /// <summary>Other members have diverged. See <see cref="RaftStatus.Divergence"/>.</summary>
     StatesDisagree = 32,
 
     /// <summary>The state cannot be compared with that of other members, or cannot be replaced with theirs.</summary>

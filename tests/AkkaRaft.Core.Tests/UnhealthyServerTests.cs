@@ -100,11 +100,13 @@ public class UnhealthyServerTests
         Report(scene, S3, HealthLevel.Degraded);
 
         Diverge(scene);
-        scene.Pass(scene.Server.Options.ElectionTimeoutMin.Milliseconds);
+        scene.Pass(scene.Server.Options.ElectionTimeoutMin.TotalMilliseconds);
         Report(scene, S2, HealthLevel.Unhealthy);
         Report(scene, S3, HealthLevel.Degraded);
 
-        Assert.Equal(S3, Assert.Single(scene.HeartbeatTimeout().Sent<TimeoutNow>()).To);
+        var effects = scene.Step(new TimerElapsed(scene.Now, RaftTimer.Heartbeat));
+
+        Assert.Equal(S3, Assert.Single(effects.Sent<TimeoutNow>()).To);
     }
 
     [Fact]

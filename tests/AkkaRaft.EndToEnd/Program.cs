@@ -9,7 +9,7 @@ using AkkaRaft.EndToEnd.Tables;
 var command = new RootCommand("Tools for contributors, and the hosts that the end-to-end tests start.")
 {
     PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), WebHostCommand.Create(), WarehouseHostCommand.Create(),
-    DiscoveredHostCommand.Create(), MigratingHostCommand.Create(),
+    DiscoveredHostCommand.Create(), MigratingHostCommand.Create(), AccountHostCommand.Create(),
 };
 
 // The hosts handle signals themselves.

@@ -12,6 +12,9 @@ namespace AkkaRaft.Core.Decisions;
 /// </summary>
 internal sealed class Comparisons(ServerState state, ProgressTracker followers, LogCompactor snapshots, Func<EntryPayload, bool> tryAppend)
 {
+    /// <summary>How long after a snapshot the states are compared. The followers may still be writing theirs.</summary>
+    private static readonly TimeSpan AfterSnapshot = TimeSpan.FromSeconds(1);
+
     private readonly LogIndex _inheritedUpTo = state.Log.LastIndex;
 
     /// <summary>The last comparison whose digest this leader has dealt with.</summary>
@@ -103,16 +106,21 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
         }
 
         // After a start, a follower may have replayed with new code what this server has from its snapshot.
-        var isAfterSnapshot = snapshots.LastIndex > LastCompared;
-        if (isAfterSnapshot && Machine.ComparedAt is null)
+        if (state.Commits.ApplyBase > LastCompared && Machine.ComparedAt is null)
         {
             return true;
         }
 
         // The cost of a command must not grow with the state.
-        var rest = Machine.Profile.HasCheapDigest ? TimeSpan.Zero : snapshots.StateScanInterval;
-        var interval = isAfterSnapshot || rest > Machine.Profile.ComparisonInterval ? rest : Machine.Profile.ComparisonInterval!.Value;
-        return state.DeadlineTimer.IsDueElseSet((Machine.ComparedAt ?? state.Term.StartedAt) + interval);
+        var last = Machine.ComparedAt ?? state.Term.StartedAt;
+        var earliest = last + (Machine.Profile.HasCheapDigest ? TimeSpan.Zero : snapshots.StateScanInterval);
+        var due = last + Machine.Profile.ComparisonInterval!.Value;
+        if (snapshots.LastIndex > LastCompared && snapshots.RecordedAt + AfterSnapshot < due)
+        {
+            due = snapshots.RecordedAt + AfterSnapshot;
+        }
+
+        return state.DeadlineTimer.IsDueElseSet(due > earliest ? due : earliest);
     }
 
     /// <summary>A transfer waits until its target has the log. A slow digest must also be checked, or the next leader would pause.</summary>

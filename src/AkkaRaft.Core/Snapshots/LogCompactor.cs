@@ -44,6 +44,9 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     public bool IsRecordPending => _recordSequence > 0;
 
+    /// <summary>When the last snapshot of this run was recorded.</summary>
+    public TimeSpan RecordedAt { get; private set; }
+
     /// <summary>Whether a snapshot is being taken or recorded.</summary>
     public bool IsBusy => _isInProgress || IsRecordPending;
 
@@ -208,6 +211,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         _unreadable.RemoveWhere(each => !_snapshots.Contains(each) && !Installing.Contains(each));
         state.Writes.Write(new SnapshotRecorded(snapshot, installed) { ReplacesLast = _hasFallenBack });
         _hasFallenBack = false;
+        RecordedAt = state.Now;
         state.History.IsNew = false;
         state.Writes.WriteTermAgain();
         _recordSequence = state.Writes.NextSequence;

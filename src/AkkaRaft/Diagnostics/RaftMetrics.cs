@@ -111,7 +111,7 @@ internal static class RaftMetrics
         Gauge(
             "raft.state.diverged_index",
             "{entry}",
-            "The first index at which members' states were found to differ, or 0.",
+            "The first index at which a member's state differs from the log's digest, or 0.",
             each => each.StateMachine.DivergedAt?.Value ?? 0);
         Meter.CreateObservableGauge<int>("raft.server.role", MeasureRoles, "{server}", "1 for the server's role, 0 for the others.");
         Meter.CreateObservableGauge<int>(

@@ -746,7 +746,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void ContinueStop()
     {
         var phase = _server.Protocol.StopPhase;
-        if (phase >= StopPhase.HandingOver && !_batch.IsClosed)
+
+        // A leader serves while it records its digest, so that writes wait only for the transfer. The only voter has no successor.
+        var isClosing = phase == StopPhase.Recording ? _server.Protocol.Configuration.Voters.Length == 1 : phase != StopPhase.None;
+        if (isClosing && !_batch.IsClosed)
         {
             _batch.Close();
             Flush();

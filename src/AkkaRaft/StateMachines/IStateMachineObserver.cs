@@ -11,7 +11,7 @@ internal interface IStateMachineObserver
     void OnStarting(StateMachineFactory stateMachines);
 
     /// <summary>Reports that an entry is about to fire this timer.</summary>
-    void OnTimer(LogIndex index, string name);
+    void OnTimer(LogIndex index, string name, bool isRetry);
 
     /// <summary>Reports the bytes of the command that is applied next.</summary>
     void OnCommand(Command command);

@@ -231,7 +231,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         _stateMachines.FiredTimers.Add(index, timer?.Command, FiredTimers.LimitFor(_settings.Protocol));
         if (timer is not null)
         {
-            _observer?.OnTimer(index, timer.Name);
+            _observer?.OnTimer(index, timer.Name, isRetry: timer.Period == TimeSpan.Zero && timer.Backoff > TimeSpan.Zero);
         }
     }
 

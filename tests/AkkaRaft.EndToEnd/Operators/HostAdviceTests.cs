@@ -24,7 +24,7 @@ public sealed class HostAdviceTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    [RunsAdvice("RaftStatus: skip")]
+    [RunsAdvice("StateMachineFailure: skip")]
     public async Task The_advised_command_skips_the_entry_of_a_halt(ShopKind kind)
     {
         await using var shops = new Shops(kind) { Tls = TlsFor(kind), Hocon = "akka-raft.on-exception = halt" };
@@ -62,18 +62,58 @@ public sealed class HostAdviceTests : IDisposable
         await Eventually.IsTrueAsync("the handler to be gone", async () => (await shops.StatusAsync(0)).EventHandlers is []);
     }
 
-    [Fact]
-    [RunsAdvice("ProblemMonitor: log", "ProblemMonitor: skip")]
-    public async Task The_advised_commands_show_a_lost_command_and_end_its_report()
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    [RunsAdvice("StateMachineFailure: skip")]
+    public async Task The_advised_command_accepts_a_past_that_a_new_rule_has_changed(ShopKind kind)
     {
-        await using var shops = new Shops(ShopKind.Default) { Hocon = "akka-raft.max-apply-delay = 60s" };
+        await using var shops = new Shops(kind) { Tls = TlsFor(kind) };
         await shops.StartAsync(ThreeNodes.All);
-        await LoseCommandAsync(shops);
-        var problem = await shops.ProblemAsync("were skipped");
+        await shops.ProposeAsync(new Place(10));
+        await RecordDigestAsync(shops);
+        await shops.KillAsync(ThreeNodes.All);
 
-        Assert.Contains("command explode", await Advice.FollowAsync(problem, "log"));
-        await Advice.FollowAsync(problem, "skip");
+        shops.BonusOf = _ => 1;
+        Array.ForEach(ThreeNodes.All, shops.Launch);
+        await Task.WhenAll(ThreeNodes.All.Select(node => shops.Hosts[node].Started));
+        await Advice.FollowAsync(await shops.ProblemAsync("failed on 3 of 3"), "skip", shops.Tls);
 
+        await shops.UntilNoProblemAsync();
+        Assert.Equal(11, await shops.CountAsync(0));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    [RunsAdvice("StateMachineFailure: resync")]
+    public async Task The_advised_command_gives_a_diverged_server_the_state_of_the_leader(ShopKind kind)
+    {
+        await using var shops = new Shops(kind) { Tls = TlsFor(kind), BonusOf = node => node };
+        await shops.StartAsync(ThreeNodes.All);
+        await shops.ProposeAsync(new Place(10));
+        var told = await shops.CountAsync(0, Consistency.Linearizable);
+        await shops.ClientOn(0).CompareStatesAsync();
+
+        await Advice.FollowAsync(await shops.ProblemAsync("failed on 2 of 3"), "resync", shops.Tls);
+
+        await shops.UntilNoProblemAsync();
+        Assert.Equal([told, told, told], await Task.WhenAll(ThreeNodes.All.Select(node => shops.CountAsync(node))));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_new_rule_after_a_graceful_stop_of_all_hosts_keeps_the_past(ShopKind kind)
+    {
+        await using var shops = new Shops(kind) { Tls = TlsFor(kind) };
+        await shops.StartAsync(ThreeNodes.All);
+        await shops.ProposeAsync(new Place(10));
+        await Task.WhenAll(ThreeNodes.All.Select(node => shops.Hosts.StopAsync(node)));
+
+        shops.BonusOf = _ => 1;
+        await shops.StartAsync(ThreeNodes.All);
+        await shops.ProposeAsync(new Place(10));
+
+        Assert.Equal(21, await shops.CountAsync(0, Consistency.Linearizable));
+        await RecordDigestAsync(shops);
         await shops.UntilNoProblemAsync();
     }
 
@@ -118,40 +158,11 @@ public sealed class HostAdviceTests : IDisposable
         Assert.Contains("orders: 3 groups", await Advice.FollowAsync(ofServer.Message, "groups"));
     }
 
-    /// <summary>The leader applies a command once its followers are down. They throw at it, and go on without that leader.</summary>
-    private static async Task LoseCommandAsync(Shops shops)
+    private static async Task RecordDigestAsync(Shops shops)
     {
-        var throwing = shops.OnExplode;
-        var statuses = await Task.WhenAll(ThreeNodes.All.Select(shops.StatusAsync));
-        var leader = Array.FindIndex(statuses, status => status.Role == RaftRole.Leader);
-        int[] followers = [.. ThreeNodes.All.Except([leader])];
-        var isCommitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var isAlone = new ManualResetEventSlim();
-        shops.OnExplode = node =>
-        {
-            if (node != leader)
-            {
-                throwing(node);
-            }
-
-            isCommitted.TrySetResult();
-            isAlone.Wait(Eventually.Timeout);
-        };
-        using var over = new CancellationTokenSource();
-        _ = shops.ClientOn(leader).ProposeAsync(new Explode(), over.Token);
-        await isCommitted.Task.WaitAsync(Eventually.Timeout);
-        await over.CancelAsync();
-        await shops.KillAsync(followers);
-        isAlone.Set();
-        await Eventually.IsTrueAsync("the leader to apply it", async () => (await shops.StatusAsync(leader)).UnappliedEntries == 0);
-        await shops.KillAsync(leader);
-
-        // Restarted servers wait for a former leader for twice this delay.
-        shops.Hocon = "akka-raft.max-apply-delay = 1s";
-        shops.OnExplode = throwing;
-        await shops.StartAsync(followers);
-        await shops.ClientOn(followers[0]).ProposeAsync(new Place(1));
-        await shops.StartAsync(leader);
+        var compared = await shops.ClientOn(0).CompareStatesAsync();
+        await Eventually.IsTrueAsync("the digest on all nodes", async () =>
+            (await Task.WhenAll(ThreeNodes.All.Select(shops.StatusAsync))).All(status => status.LastApplied > compared));
     }
 
     private TestTls? TlsFor(ShopKind kind) => kind == ShopKind.NamedWithTls ? _tls : null;

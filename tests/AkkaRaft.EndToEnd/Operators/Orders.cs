@@ -31,13 +31,16 @@ public sealed record Placed : OrderEvent;
 /// <summary>A number of items, with everything that can need an operator.</summary>
 public class Orders(Action explode) : StateMachine<int, OrderCommand, OrderQuery>(0)
 {
+    /// <summary>Added to each order: a rule that changes without a version.</summary>
+    public int Bonus { get; set; }
+
     public override (int, object?) Apply(int state, OrderCommand command)
     {
         switch (command)
         {
             case Place place:
                 Publish(new Placed());
-                return (state + place.Items, null);
+                return (state + place.Items + Bonus, null);
             case Snooze snooze:
                 Timers.StartSingleTimer(snooze.Then.GetType().Name, snooze.Then, TimeSpan.Zero);
                 break;

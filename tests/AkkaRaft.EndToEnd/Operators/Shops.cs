@@ -38,6 +38,9 @@ internal sealed class Shops(ShopKind kind) : HostNodes
 
     public Func<Action, Orders> Rules { get; init; } = explode => new Orders(explode);
 
+    /// <summary>The <see cref="Orders.Bonus"/> of a node that starts.</summary>
+    public Func<int, int> BonusOf { get; set; } = _ => 0;
+
     /// <summary>Whether the nodes that start have the handler <c>mail</c>, which always throws.</summary>
     public bool HasHandler { get; set; }
 
@@ -58,6 +61,11 @@ internal sealed class Shops(ShopKind kind) : HostNodes
     public Task ProposeAsync(OrderCommand command, string order = Order, CancellationToken cancellation = default) =>
         kind == ShopKind.Region ? RegionOn(0).ProposeAsync(order, command, cancellation) : ClientOn(0).ProposeAsync(command, cancellation);
 
+    /// <summary>Counts the items, by default on the node itself.</summary>
+    public Task<int> CountAsync(int node, Consistency? consistency = null) => kind == ShopKind.Region
+        ? RegionOn(node).QueryAsync(Order, new CountItems(), consistency ?? Consistency.LinearizableLocal)
+        : ClientOn(node).QueryAsync(new CountItems(), consistency ?? Consistency.LinearizableLocal);
+
     public async Task<RaftStatus> StatusAsync(int node)
     {
         var address = $"akka.{(Tls is null ? "tcp" : "ssl.tcp")}://app@{AddressOf(node)}";
@@ -76,6 +84,7 @@ internal sealed class Shops(ShopKind kind) : HostNodes
 
     protected override void AddServers(AkkaConfigurationBuilder akka, int node)
     {
+        var bonus = BonusOf(node);
         akka.WithRemoting("127.0.0.1", Hosts.PortOf(node));
         if (Tls is { } tls)
         {
@@ -107,7 +116,13 @@ internal sealed class Shops(ShopKind kind) : HostNodes
             akka.WithRaftRegion<GuestList>("guests", Extractor, region => region.UseSqlite($"{DirectoryOf(node)}-guests"));
         }
 
-        Orders Create() => Rules(() => OnExplode(node));
+        Orders Create()
+        {
+            var orders = Rules(() => OnExplode(node));
+            orders.Bonus = bonus;
+            return orders;
+        }
+
 
         void ConfigureDefault(RaftServerOptions raft)
         {

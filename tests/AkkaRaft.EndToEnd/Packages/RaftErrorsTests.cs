@@ -16,6 +16,7 @@ public sealed class RaftErrorsTests
     [InlineData(RejectionReason.Unreadable, 500, "")]
     [InlineData(RejectionReason.WrongCluster, 500, "")]
     [InlineData(RejectionReason.NoLeaderKnown, 503, "")]
+    [InlineData(RejectionReason.VersionNotActive, 503, "")]
     [InlineData(RejectionReason.EventBacklog, 503, "1")]
     [InlineData(RejectionReason.Overloaded, 503, "1")]
     public async Task A_rejected_command_may_be_sent_again_only_if_it_can_succeed(RejectionReason reason, int status, string retryAfter) =>

@@ -49,7 +49,7 @@ public sealed class StopTests() : RaftTestKit(servers: 1)
         var proposals = await ProposeThree();
         var before = Elapsed;
 
-        await EventFilter.Warning(contains: "stopping with 3 journal writes still pending after 4000 ms")
+        await EventFilter.Warning(contains: "stopping with 4 journal writes still pending after 4000 ms")
             .ExpectOneAsync(() => Stop(Only));
 
         Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(10));

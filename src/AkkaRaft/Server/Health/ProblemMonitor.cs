@@ -119,7 +119,8 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.DiskFull, $"the disk of {Id} is full. Free some space, or lower akka-raft.min-free-disk");
         }
 
-        if (reasons.HasFlag(UnhealthyReasons.ApplyLagging))
+        // Entries wait behind a digest that differs, but the state machine is not slow.
+        if (reasons.HasFlag(UnhealthyReasons.ApplyLagging) && !reasons.HasFlag(UnhealthyReasons.Diverged))
         {
             yield return DescribeLag();
         }

@@ -13,6 +13,7 @@ public sealed class VersionTests : LedgerKit
             await Deposit(1);
             var early = await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(Client.ProposeAsync(new Close("b"))));
             Assert.Contains("Close requires version 2 of the state machine, but version 1 is active", early.Message);
+            Assert.Equal(RejectionReason.VersionNotActive, early.Reason);
             await Upgrade(server, () => new Ledger(latestVersion: 2));
         }
 

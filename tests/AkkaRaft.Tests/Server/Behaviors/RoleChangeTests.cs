@@ -23,8 +23,11 @@ public sealed class RoleChangeTests : BehaviorKit
         ReleaseStateMachine(leader);
 
         var outcomes = await OutcomesOf(commands);
-        Assert.All(outcomes[..inLog], outcome => Assert.Equal(new(leader), outcome));
-        Assert.All(outcomes[inLog..], outcome => Assert.Equal(new(successor), outcome));
+
+        // The leader admits a few more while it waits for its digest.
+        var admitted = outcomes.TakeWhile(outcome => outcome == new Outcome(leader)).Count();
+        Assert.InRange(admitted, inLog, ManyCommands / 2);
+        Assert.All(outcomes[admitted..], outcome => Assert.Equal(new(successor), outcome));
         Assert.Equal(Enumerable.Range(0, ManyCommands).Cast<object>(), Applied(successor).Select(applied => applied.Command));
     }
 

@@ -19,15 +19,29 @@ public sealed class DeploymentTests : AgendaKit
         AllowExceptions<OutOfMemoryException>();
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_changed_setting_halts_at_the_last_acknowledged_command_instead_of_losing_it(bool isKilled)
+    [Fact]
+    public async Task After_graceful_stops_a_changed_setting_keeps_the_last_acknowledged_command()
     {
         var leader = await SucceedOnTheLeaderAlone();
         foreach (var server in Members.OrderBy(server => server != leader))
         {
-            await (isKilled ? Crash(server) : Stop(server));
+            await Stop(server);
+        }
+
+        _mayStumble = false;
+        await StartOneByOne(last: leader);
+
+        Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
+        Assert.All(Members, server => Assert.Empty(Status(server).Problems));
+    }
+
+    [Fact]
+    public async Task After_a_crash_a_changed_setting_halts_at_the_last_acknowledged_command_instead_of_losing_it()
+    {
+        var leader = await SucceedOnTheLeaderAlone();
+        foreach (var server in Members.OrderBy(server => server != leader))
+        {
+            await Crash(server);
         }
 
         _mayStumble = false;
@@ -305,7 +319,7 @@ public sealed class DeploymentTests : AgendaKit
         await AwaitHalt(others);
         var failure = Status(others[0]).StateMachineFailure!;
 
-        Assert.Contains("on a former leader that is down or has forgotten it", $"{failure}");
+        Assert.Contains("on a former leader that is down, hangs or has forgotten it", $"{failure}");
         Assert.Contains("If a member is down, start or remove it", $"{failure}");
         var admin = CreateClient([.. others.Select(AddressOf)]);
         await Await(admin.RemoveMemberAsync(leader));
@@ -422,7 +436,7 @@ public sealed class DeploymentTests : AgendaKit
         _mayStumble = false;
         await Crash(leader);
         Network.Heal();
-        await AwaitHalt(await AwaitLeader());
+        await AwaitHalt(others);
         return others;
     }
 

@@ -163,7 +163,7 @@ public sealed class FailingCommandTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_new_leader_decides_while_the_former_one_is_down()
+    public async Task A_new_leader_decides_once_the_former_one_is_back()
     {
         await Announce("before");
         var leader = await AwaitLeader();
@@ -173,9 +173,12 @@ public sealed class FailingCommandTests : AgendaKit
         await Await(() => Members.All(server => Status(server).LastLogIndex > before), "the entry on all servers");
 
         await Crash(leader);
+        await AwaitLeader(except: leader);
+        Network.Heal();
+        await Restart(leader);
 
         await Assert.ThrowsAsync<CommandFailedException>(() => Await(proposal));
-        await AssertSkipped(events: 1, [.. Members.Except([leader])]);
+        await AssertSkipped(events: 1, Members);
     }
 
     [Fact]
