@@ -11,6 +11,7 @@ namespace AkkaRaft.Core.Decisions;
 /// compute their digests, and then its own in a <see cref="DigestEntry"/>. Commands keep flowing in between.
 /// </summary>
 internal sealed class Comparisons(ServerState state, ProgressTracker followers, LogCompactor snapshots, Func<EntryPayload, bool> tryAppend)
+    : IHandoverDigest
 {
     /// <summary>How long after a snapshot the states are compared. The followers may still be writing theirs.</summary>
     private static readonly TimeSpan AfterSnapshot = TimeSpan.FromSeconds(1);
@@ -25,10 +26,8 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
     private Urgent? _urgent;
     private TimeSpan _nextRound;
 
-    /// <summary>Whether a handover must still wait for a digest.</summary>
     public bool IsUrgent => _urgent is not null;
 
-    /// <summary>Whether commands could wait for a digest without anybody noticing.</summary>
     public bool IsQuick => Machine.DigestTime < state.Options.HeartbeatInterval;
 
     private StateMachineView Machine => state.Machine;
@@ -49,7 +48,6 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
     private bool HasUnrecordedWork => Machine.Summary.LastChange > LastCompared
         || Machine.UpTo < (state.Log.LastIndex == _digestEntry ? _digestEntry.Previous : state.Log.LastIndex);
 
-    /// <summary>Begins a comparison at once, so that the next leader can check its state. Returns false if none is needed or possible.</summary>
     public bool Hurry()
     {
         var fitsIn = Machine.DigestTime < state.Options.MaxWriteStall;

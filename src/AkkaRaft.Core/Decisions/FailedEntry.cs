@@ -1,5 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Decisions;

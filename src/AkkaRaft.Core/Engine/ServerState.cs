@@ -91,6 +91,12 @@ internal sealed class ServerState
 
     public PendingChecks Checks { get; }
 
+    /// <summary>Whether the state may be kept in a snapshot: it has not failed, and no digest has put it in doubt.</summary>
+    public bool HasSoundState => Failures.Current is null && !Checks.DoubtsState;
+
+    /// <summary>The entry at which the state machine waits because its state contradicts a digest, or null.</summary>
+    public LogIndex? DivergedAt => Failures.Divergence is null ? null : Failures.FailedAt;
+
     public GracefulShutdown Stop { get; }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 
@@ -12,7 +11,7 @@ namespace AkkaRaft.Core.Leader;
 /// </remarks>
 internal sealed class LeadershipTransfers(
     ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak,
-    Comparisons comparisons)
+    IHandoverDigest comparisons)
 {
     private readonly TimeSpan _electedAt = state.RunningTime;
     private TimeSpan _since = state.Now;

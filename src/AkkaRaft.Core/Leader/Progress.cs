@@ -34,7 +34,7 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public SnapshotMetadata? Installing => Install?.Snapshot;
 
-    /// <summary>The snapshot that replaces the follower's diverged state, or null. See <see cref="Resyncs"/>.</summary>
+    /// <summary>The snapshot that replaces the follower's diverged state, or null.</summary>
     public SnapshotInstall? Resync { get; set; }
 
     /// <summary>Null unless the follower is getting a linked snapshot, or the entries that were written meanwhile.</summary>

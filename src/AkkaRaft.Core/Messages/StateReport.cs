@@ -1,5 +1,3 @@
-using AkkaRaft.Core.Replicated;
-
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>
@@ -21,7 +19,7 @@ internal sealed record StateReport(
     /// <summary>The sender's term.</summary>
     public Term Term { get; init; }
 
-    /// <summary>The id of the sender's <see cref="AppliedMark"/>.</summary>
+    /// <summary>The id of the sender's <see cref="Replicated.AppliedMark"/>.</summary>
     public long MarkId { get; init; }
 
     /// <summary>The term of <see cref="LastApplied"/>, or 0 if it is unknown.</summary>

@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Replicated;
 

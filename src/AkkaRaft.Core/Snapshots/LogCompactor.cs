@@ -120,8 +120,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     public void TakeLast()
     {
         var isOn = state.Machine.Profile.TakesSnapshots && (state.Options.SnapshotEntries > 0 || state.Options.SnapshotBytes > 0);
-        var isSound = state.Failures.Current is null && !state.Checks.DoubtsState;
-        if (isOn && isSound && MayTakeUnchecked && state.Machine.Summary.LastChange > LastIndex)
+        if (isOn && state.HasSoundState && MayTakeUnchecked && state.Machine.Summary.LastChange > LastIndex)
         {
             RequestSnapshot();
         }

@@ -105,7 +105,7 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
         }
     }
 
-    private bool ReplacesDivergedState(LogIndex index) => state.Failures.Divergence is not null && index >= state.Failures.FailedAt;
+    private bool ReplacesDivergedState(LogIndex index) => state.DivergedAt is { } halt && index >= halt;
 
     private void ReplaceLog(SnapshotMetadata snapshot)
     {

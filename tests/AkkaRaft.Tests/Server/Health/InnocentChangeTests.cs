@@ -83,7 +83,7 @@ public sealed class InnocentChangeTests() : RaftTestKit(stateMachine: () => new 
         await Advance(Minute);
 
         var digest = Assert.Single(Journal(Servers[0]).Entries.Select(entry => entry.Payload).OfType<DigestEntry>());
-        Assert.Equal((1, "PIN"), (digest.Version, digest.Value));
+        Assert.Equal((1, "3419d56a5d6af8b40278cbce3eb79a33"), (digest.Version, digest.Value));
     }
 
     private async Task AssertHaltsNobody(Func<IStateMachine> code)

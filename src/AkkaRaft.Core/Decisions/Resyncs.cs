@@ -1,8 +1,9 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Snapshots;
 
-namespace AkkaRaft.Core.Leader;
+namespace AkkaRaft.Core.Decisions;
 
 /// <summary>Sends the leader's state to followers that have diverged. They keep getting entries, because the quorum may need them.</summary>
 /// <remarks>
