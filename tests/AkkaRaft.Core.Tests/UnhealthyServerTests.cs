@@ -100,9 +100,12 @@ public class UnhealthyServerTests
         Report(scene, S3, HealthLevel.Degraded);
 
         Diverge(scene);
-        scene.Pass(scene.Server.Options.ElectionTimeoutMin.TotalMilliseconds);
-        Report(scene, S2, HealthLevel.Unhealthy);
-        Report(scene, S3, HealthLevel.Degraded);
+        for (var half = 0; half < 2; half++)
+        {
+            scene.Pass(scene.Server.Options.ElectionTimeoutMin.TotalMilliseconds / 2);
+            Report(scene, S2, HealthLevel.Unhealthy);
+            Report(scene, S3, HealthLevel.Degraded);
+        }
 
         var effects = scene.Step(new TimerElapsed(scene.Now, RaftTimer.Heartbeat));
 

@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 using static AkkaRaft.Core.Tests.Harness.Story;
 

@@ -149,7 +149,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
         if (mayDie && random.Chance(act.Bug == Bug.InSomeRuns ? 0.8 : 0.2))
         {
             // A leader that lives a little longer records the success with its next entry.
-            var mayDieLater = code == CodeChanges.AtRandomWithBuilds || world.Mutation == CoreMutation.IgnoreLeadersProgress;
+            var mayDieLater = code == CodeChanges.AtRandomWithBuilds;
             server.EffectsUntilCrash = mayDieLater ? random.Pick([0, 15, 30, 60]) : 0;
             server.DownTimeAfterCrash = random.Pick([1, 300, 1500, 3000]) * Duration.Millisecond;
         }

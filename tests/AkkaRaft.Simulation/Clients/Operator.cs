@@ -47,7 +47,7 @@ internal sealed class Operator(World world, SimulationRandom random)
         {
             server.BeginStop(restartAfter: Duration.Millisecond);
         }
-        else if (world.LeaderOf(server.History) is { Process: ProcessState.Running, Core.Halt: null } leader)
+        else if (!Gone.Contains(server.Id) && world.LeaderOf(server.History) is { Process: ProcessState.Running, Core.Halt: null } leader)
         {
             world.Developer.Propose(leader, Resync.Instance);
         }
@@ -102,9 +102,15 @@ internal sealed class Operator(World world, SimulationRandom random)
             server.RestartAfter(-1);
         }
 
-        if (!world.Servers.Any(server => server.IsUp && server.History == leader.History && server.StateMachine.LastIndex >= index.Value))
+        if (!world.Servers.Any(server => server.IsUp && server.History == leader.History && Objects(server)))
         {
             leader.ProposeUnchecked(new SkipEntry(index));
         }
+
+        // Like the leader's own check, this passes over a member that has halted at a later digest.
+        bool Objects(SimulatedServer server) =>
+            server.StateMachine.LastIndex >= index.Value && !(HasDiverged(leader) && HasDiverged(server));
+
+        static bool HasDiverged(SimulatedServer server) => server.Core?.Halt?.Failure.Divergence is not null;
     }
 }

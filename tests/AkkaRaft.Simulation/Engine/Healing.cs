@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 
@@ -208,8 +209,10 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
                 && (!configuration.IsVoter(server.Id) || !IsPreferred(server, leader))));
     }
 
+    /// <summary>The log has no digests while a member that is gone holds the cluster at an earlier format.</summary>
     private bool HasStateOf(SimulatedServer leader, SimulatedServer server) => server.Rule == world.LatestRule && !server.IsStopping
-        && server.StateMachine.Drift == leader.StateMachine.Drift.At(server.StateMachine.State.LastApplied);
+        && (leader.Log.Configuration.Format < ClusterFormat.Digests
+            || server.StateMachine.Drift == leader.StateMachine.Drift.At(server.StateMachine.State.LastApplied));
 
     /// <summary>Leadership stays with the leader's build, whatever the priorities say.</summary>
     private static bool IsPreferred(SimulatedServer server, SimulatedServer leader) =>

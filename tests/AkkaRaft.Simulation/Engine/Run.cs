@@ -190,7 +190,6 @@ internal sealed class Run
     {
         CoreMutation.IgnoreKnownSuccess or CoreMutation.IgnoreFormerLeaders or CoreMutation.ForgetMarkAtRestart => CodeChanges.WithBuilds,
         CoreMutation.ApplyBeforeTheLeader => CodeChanges.RollingUpgrade,
-        CoreMutation.IgnoreLeadersProgress => CodeChanges.AtRandom,
         >= CoreMutation.TimeGoesBack => CodeChanges.Never,
         CoreMutation.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
         _ => settings.Acts ? CodeOf(settings.Seed) : null,

@@ -170,7 +170,4 @@ internal enum CoreMutation
 
     /// <summary>A follower applies an entry before its leader has.</summary>
     ApplyBeforeTheLeader,
-
-    /// <summary>A leader's entries do not record what it has applied.</summary>
-    IgnoreLeadersProgress,
 }

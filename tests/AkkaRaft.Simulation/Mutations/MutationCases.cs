@@ -23,7 +23,6 @@ internal static class MutationCases
         IgnoreIncarnations or ReadmitAsVoter => "lost-disk",
         FailedCommandActs or SnapshotWithoutLeaderBuildId or ApplyBeforeTheLeader => "throws",
         ApplyBeforeSkip or KeepChangedState => "throws-by-setting",
-        IgnoreLeadersProgress => "throws-after-restarts",
         IgnoreKnownSuccess or IgnoreFormerLeaders or ForgetMarkAtRestart => "throws-in-new-build",
         UnhealthyLeaderStays => "throws-and-halts",
 

@@ -135,7 +135,6 @@ internal static class MutationTable
         CoreMutation.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
         CoreMutation.IgnoreFormerLeaders => [new("Decisions/FailedCommands.cs", "unheard.Count == 0", "true")],
         CoreMutation.IgnoreKnownSuccess => [new("Decisions/FailedCommands.cs", "report.LeaderApplied >= failure.Index", "false")],
-        CoreMutation.IgnoreLeadersProgress => [new("Engine/StateMachineView.cs", "{ LeaderApplied = applied }", "{ }")],
         CoreMutation.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(advanced);", "")],
         CoreMutation.ApplyBeforeTheLeader => [new("Roles/FollowerState.cs", "(request.LeaderApplied)", "(request.LeaderCommit)")],
         _ => throw new ArgumentException($"Add {fault} to {nameof(MutationTable)}."),

@@ -1,8 +1,10 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Testing.Linearizability;
 using static AkkaRaft.Simulation.Choice;
 using static AkkaRaft.Simulation.SearchStages;
+using HaltReason = AkkaRaft.Core.Engine.HaltReason;
 
 namespace AkkaRaft.Simulation;
 
@@ -29,7 +31,8 @@ internal static class SearchCases
         new("lost-disk", script => DiskLoss(script) with { Slow = N1AndN2 }),
         new("throws", script => Throws(script, Election.On(2), Crash.On(3)) with { Slow = N1AndN2 }),
         new("throws-by-setting", script => BySetting(script, Election.On(2), Crash.On(1)) with { Slow = N1AndN2 }),
-        new("throws-after-restarts", script => BySetting(script, Crash.Times(3)) with { Slow = FromN1, LosesN1 = true }),
+        new("throws-after-restarts", script =>
+            BySetting(script, Crash.Times(3)) with { Slow = FromN1, LosesN1 = true, Repair = RestartIfLeaderUnheard }),
         new("throws-in-old-build", script => Deployment(script, Shutdown.On(1), Apply.On(1)) with { Slow = FromN1 }),
         new("throws-in-new-build", script => BadBuild(script, Election.On(2), Crash.On(1), Restart) with { Slow = N1AndN2, Losses = 1 }),
         new("throws-twice", script => Twice(script) with { Slow = N1AndN2 }),
@@ -124,7 +127,11 @@ internal static class SearchCases
     {
         var stage = OneBuild(script, Plain with { SnapshotEntries = 1 });
         stage.World.Acting!.HasMutableState = false;
-        return new(stage, [Risky(stage, Bug.Everywhere).On(1), .. faults, Crash.On(1), Alarm, Apply.On(1, 2)]) { LosesN1 = true };
+        return new(stage, [Risky(stage, Bug.Everywhere).On(1), .. faults, Crash.On(1), Alarm, Apply.On(1, 2)])
+        {
+            LosesN1 = true,
+            Repair = SkipIfLeaderUnheard,
+        };
     }
 
     private static SearchBounds BySetting(Script script, params Choice[] faults)
@@ -191,6 +198,25 @@ internal static class SearchCases
 
     /// <summary>The server must then continue without a restart.</summary>
     private static void AddSetting(SimulatedServer server) => server.HasSetting = true;
+
+    /// <summary>Only a known success is retried. Otherwise the fix needs a start, like new code.</summary>
+    private static void RestartIfLeaderUnheard(SimulatedServer server)
+    {
+        AddSetting(server);
+        if (server.Core?.Halt?.Reason == HaltReason.LeaderUnheard)
+        {
+            server.Stop("it gets the setting", restartAfter: 0);
+        }
+    }
+
+    /// <summary>Stands for the removal of the former leader, and the operator's skip after it.</summary>
+    private static void SkipIfLeaderUnheard(SimulatedServer server)
+    {
+        if (server is { IsLeader: true, Core.Halt: { Reason: HaltReason.LeaderUnheard } halt })
+        {
+            server.ProposeUnchecked(new SkipEntry(halt.Failure.Index));
+        }
+    }
 
     private static void RollBack(Stage stage, SimulatedServer server)
     {

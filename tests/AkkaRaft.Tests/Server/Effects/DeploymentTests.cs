@@ -78,8 +78,9 @@ public sealed class DeploymentTests : AgendaKit
         var leader = await SucceedOnTheLeaderAlone();
         var others = await HaltWithout(leader);
 
-        await Await(Client.RemoveMemberAsync(leader));
-        await Await(Client.SkipEntryAsync(Status(await AwaitLeader()).StateMachineFailure!.Index));
+        var admin = CreateClient([.. others.Select(AddressOf)]);
+        await Await(admin.RemoveMemberAsync(leader));
+        await Await(admin.SkipEntryAsync(Status(await AwaitLeader()).StateMachineFailure!.Index));
 
         await AssertSkipped(events: 0, others);
     }
@@ -93,6 +94,7 @@ public sealed class DeploymentTests : AgendaKit
         await HaltWithout(leader);
 
         await Restart(leader);
+        await Await(() => Members.All(server => Status(server).StateMachineFailure is null), "the end of the halt");
 
         await AssertSkipped(events: 1, Members);
     }
