@@ -134,7 +134,7 @@ public enum ProblemKind
     /// <summary>A member runs a version of AkkaRaft with an older format. See <see cref="RaftStatus.Format"/>.</summary>
     MixedFormats,
 
-    /// <summary>The command of a timer has thrown, and the timer waits to try again.</summary>
+    /// <summary>The command of a timer keeps throwing, and the timer waits to try again.</summary>
     TimerFails,
 
     /// <summary>The leader's clock is more than a minute ahead of a majority's.</summary>

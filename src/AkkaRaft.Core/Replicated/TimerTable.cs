@@ -47,7 +47,7 @@ internal sealed class TimerTable
     /// <summary>A hash of all timers; 0 if there are none.</summary>
     public ulong Digest { get; private set; }
 
-    /// <summary>The timers whose last command has failed, or null if there are none.</summary>
+    /// <summary>The timers whose commands keep failing, or null if there are none.</summary>
     public FailingTimers? Failing => _failing.Min is { } first ? new FailingTimers(_failing.Count, first) : null;
 
     /// <summary>Whether a timer is pending.</summary>
@@ -142,6 +142,10 @@ internal sealed class TimerTable
     internal static DateTime Add(DateTime time, TimeSpan delay) =>
         delay < DateTime.MaxValue - time ? time + delay : DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
 
+    /// <summary>Whether the command has failed twice in a row, or once with the next try far away.</summary>
+    private static bool KeepsFailing(ReplicatedTimer timer) =>
+        timer.Backoff >= MaxBackoff || (timer.Period == TimeSpan.Zero ? timer.Backoff > FirstBackoff : timer.Backoff / 2 > timer.Period);
+
     private void StartNextPeriod(ReplicatedTimer timer, DateTime now, TimeSpan backoff)
     {
         // Count from the due time, so that the small delay of each firing does not add up.
@@ -153,7 +157,7 @@ internal sealed class TimerTable
     {
         _byName.Add(timer.Name, timer);
         _names.Add(timer.Name);
-        if (timer.Backoff > TimeSpan.Zero)
+        if (KeepsFailing(timer))
         {
             _failing.Add(timer.Name);
         }
@@ -162,7 +166,7 @@ internal sealed class TimerTable
     }
 }
 
-/// <summary>The number of timers whose last command has failed, and the first of their names.</summary>
+/// <summary>The number of timers whose commands keep failing, and the first of their names.</summary>
 internal readonly record struct FailingTimers(int Count, string First);
 
 /// <summary>A pending timer.</summary>

@@ -19,6 +19,25 @@ public class TimerTableTests
         Assert.Equal(0UL, _table.Digest);
     }
 
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(1, 2)]
+    [InlineData(3600, 1)]
+    public void A_timer_is_reported_once_it_has_failed_twice_or_its_next_try_is_far_away(int period, int failures)
+    {
+        Start("a", delay: 1, period);
+
+        for (var i = 0; i < failures; i++)
+        {
+            Assert.Null(_table.Failing);
+            _table.OnFailed(_table.First!, _table.First!.Due, retriesSingle: true);
+        }
+
+        Assert.Equal(new FailingTimers(1, "a"), new TimerTable(_table.Capture()).Failing);
+        _table.OnFired(_table.First!, _table.First!.Due);
+        Assert.Null(_table.Failing);
+    }
+
     [Fact]
     public void Timers_fire_by_due_time_and_then_in_the_order_of_their_start()
     {

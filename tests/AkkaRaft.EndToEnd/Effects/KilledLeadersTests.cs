@@ -16,6 +16,7 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
     private const int MinKills = 5;
 
     private static readonly TimeSpan KillInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HaltPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FiringTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
@@ -113,16 +114,27 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
         return events;
     }
 
-    /// <summary>Sends failing commands without a pause, so that a kill is likely to find one undecided. A halt fails this task.</summary>
+    /// <summary>
+    /// Sends failing commands without a pause, so that a kill is likely to find one undecided. The others then wait for the victim, and
+    /// report a halt if its start takes long. Any other halt fails this task.
+    /// </summary>
     private async Task ThrowAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             var command = new Break(_failedCommands);
-            var failure = await Assert.ThrowsAsync<CommandFailedException>(() => Client.ProposeAsync(command, CancellationToken.None));
-            Assert.Equal("System.InvalidOperationException", failure.ExceptionType);
-            Assert.Equal($"{command} always fails", failure.ExceptionMessage);
-            Interlocked.Increment(ref _failedCommands);
+            var error = await Assert.ThrowsAnyAsync<Exception>(() => Client.ProposeAsync(command, CancellationToken.None));
+            if (error is CommandFailedException failure)
+            {
+                Assert.Equal("System.InvalidOperationException", failure.ExceptionType);
+                Assert.Equal($"{command} always fails", failure.ExceptionMessage);
+                Interlocked.Increment(ref _failedCommands);
+            }
+            else
+            {
+                Assert.Contains("a former leader that is down", error.Message);
+                await Task.Delay(HaltPause, CancellationToken.None);
+            }
         }
     }
 

@@ -143,7 +143,10 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
         }
 
         Write(line);
-        var halts = line.Contains("the state machine has halted", StringComparison.Ordinal);
+
+        // A wait for a former leader must end when that node is back, or the cluster never becomes healthy.
+        var halts = line.Contains("the state machine has halted", StringComparison.Ordinal)
+            && !line.Contains("a former leader that is down", StringComparison.Ordinal);
         if (Array.Exists(Alarms, line.Contains) || (!MayStop && Array.Exists(Stops, line.Contains)) || (halts && !MayHalt && !MayStop))
         {
             log.Fail($"{name} logged: {line}");

@@ -32,7 +32,7 @@ public sealed class SoakTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Lane", "nightly-throwing")]
-    public Task No_fault_halts_a_group_with_a_mutable_state() =>
+    public Task No_fault_halts_a_group_with_a_mutable_state_for_good() =>
         PassesAsync(new(SubjectKind.Group, Seed: 3), "transfer kill pause deploy deploy-all");
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     [InlineData(SubjectKind.Group, 0)]
     [InlineData(SubjectKind.Region, 4)]
     [InlineData(SubjectKind.Region, 2)]
-    public Task No_fault_halts_hosts_whose_commands_and_timers_throw(SubjectKind subject, int seed) =>
+    public Task No_fault_halts_hosts_for_good_whose_commands_and_timers_throw(SubjectKind subject, int seed) =>
         PassesAsync(new(subject, seed), "kill restart pause transfer transfer-to-dead deploy restart-all kill-all deploy-all");
 
     [Fact]
