@@ -137,6 +137,6 @@ public enum ProblemKind
     /// <summary>The command of a timer keeps throwing, and the timer waits to try again.</summary>
     TimerFails,
 
-    /// <summary>The leader's clock is more than a minute ahead of a majority's.</summary>
+    /// <summary>The leader's clock is more than a minute ahead of most voters' clocks.</summary>
     ClockAhead,
 }

@@ -3,7 +3,7 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>
-/// The time that a leader puts into its entries. This is its own clock, as far as <see cref="PeerClocks"/> allows, unless the log
+/// The time that a leader puts into its entries. This is its own clock, limited by <see cref="PeerClocks"/>, unless the log
 /// already has a later time. The time then continues from there, a little slower than real time, until the clock has caught up. So timers
 /// keep firing under a leader whose clock is behind.
 /// </summary>

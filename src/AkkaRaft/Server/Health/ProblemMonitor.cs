@@ -242,7 +242,7 @@ internal sealed class ProblemMonitor(
         {
             yield return new(
                 ProblemKind.ClockAhead,
-                $"the clock of {Id} is {lead.TotalMinutes:0} minutes ahead of a majority's, so the state machine's time does not follow it."
+                $"the clock of {Id} is {lead.TotalMinutes:0} minutes ahead of most voters' clocks, so the state machine uses their time."
                 + " Check the clocks of all members");
         }
 
