@@ -91,6 +91,25 @@ public class FormatTests
         Assert.Equal([New], FormatsIn(scene.Step(new FormatAllowed(scene.Now, New))));
     }
 
+    /// <summary>A server may have a snapshot between the two entries. After a restart it would pass that digest without a check.</summary>
+    [Theory]
+    [InlineData(ClusterFormat.Digests - 1, false)]
+    [InlineData(ClusterFormat.Digests, true)]
+    public void Only_a_comparison_in_a_format_with_digests_gets_one(int formatOfComparison, bool getsDigest)
+    {
+        var scene = Leader(Members(3) with { Format = formatOfComparison }, maxFormat: ClusterFormat.Digests);
+        scene.Step(new Propose(scene.Now, [new Proposal(R(1), CompareStates.Instance, Forwarded: false)]));
+        var compared = scene.Server.LastLogIndex;
+        Answer(scene, S2, ClusterFormat.Digests);
+        Answer(scene, S3, ClusterFormat.Digests);
+        Assert.Equal(ClusterFormat.Digests, scene.Server.Configuration.Format);
+
+        scene.Step(new StateDigested(scene.Now, compared, "digest"));
+
+        var last = scene.Server.EntryAt(scene.Server.LastLogIndex)!;
+        Assert.Equal(getsDigest, last.Payload is DigestEntry);
+    }
+
     [Fact]
     public void A_change_of_members_keeps_the_format()
     {

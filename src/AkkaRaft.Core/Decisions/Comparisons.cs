@@ -18,7 +18,7 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
 
     private readonly LogIndex _inheritedUpTo = state.Log.LastIndex;
 
-    /// <summary>The last comparison whose digest this leader has dealt with.</summary>
+    /// <summary>The last comparison whose digest this leader has logged.</summary>
     private LogIndex _recorded;
     private LogIndex _digestEntry;
 
@@ -32,17 +32,15 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
 
     private StateMachineView Machine => state.Machine;
 
-    private bool LogsDigests => state.Configuration.Format >= ClusterFormat.Digests;
-
-    private bool IsPossible => Machine.Profile.ComparisonInterval is not null && state.Failures.Current is null;
+    private bool IsPossible => Machine.Profile.ComparisonInterval is not null && state.Failures.Current is null
+        && state.Configuration.Format >= ClusterFormat.Digests;
 
     /// <summary>The last comparison of this term, or 0. A client may have asked for it.</summary>
     private LogIndex OwnComparison => state.Digests.LastComparison > _inheritedUpTo ? state.Digests.LastComparison : LogIndex.Zero;
 
     private bool IsOpen => OwnComparison > _recorded;
 
-    private LogIndex LastCompared =>
-        LogIndex.Max(_recorded, LogsDigests ? Machine.Summary.LastRecorded : Machine.Summary.LastCompared);
+    private LogIndex LastCompared => LogIndex.Max(_recorded, Machine.Summary.LastRecorded);
 
     /// <summary>Whether the log may have commands that no digest covers. The entries that are not applied yet may be commands.</summary>
     private bool HasUnrecordedWork => Machine.Summary.LastChange > LastCompared
@@ -51,7 +49,7 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
     public bool Hurry()
     {
         var fitsIn = Machine.DigestTime < state.Options.MaxWriteStall;
-        if (_urgent is null && IsPossible && LogsDigests && fitsIn && state.Health.IsHealthy && HasQuorum() && HasUnrecordedWork)
+        if (_urgent is null && IsPossible && fitsIn && state.Health.IsHealthy && HasQuorum() && HasUnrecordedWork)
         {
             _urgent = new Urgent(state.Log.LastIndex, state.Now);
             AppendDue();
@@ -84,11 +82,7 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
             return;
         }
 
-        if (!LogsDigests)
-        {
-            _recorded = digest.Index;
-        }
-        else if (tryAppend(new DigestEntry(digest.Index, Machine.Profile.DigestVersion, digest.Digest ?? "")))
+        if (tryAppend(new DigestEntry(digest.Index, Machine.Profile.DigestVersion, digest.Digest ?? "")))
         {
             _recorded = digest.Index;
             _digestEntry = state.Log.LastIndex;

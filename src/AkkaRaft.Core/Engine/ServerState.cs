@@ -309,7 +309,7 @@ internal sealed class ServerState
         {
             Skips.Add(entry.Index, skip);
         }
-        else if (entry.Payload is CompareStates)
+        else if (entry.Payload is CompareStates && Configurations.At(entry.Index).Format >= ClusterFormat.Digests)
         {
             Digests.LastComparison = entry.Index;
         }
