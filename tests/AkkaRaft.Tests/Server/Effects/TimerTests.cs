@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.Tests.Server.Effects;
@@ -104,6 +105,25 @@ public sealed class TimerTests : AgendaKit
 
         Assert.InRange(Assert.Single(await Rings()).At, start.AddSeconds(2), start.AddSeconds(3));
         Assert.Contains(Status(await AwaitLeader()).Problems, problem => problem.Kind == ProblemKind.ClockBehind);
+    }
+
+    [Fact]
+    public async Task A_leader_reports_its_clock_as_ahead_until_the_followers_show_the_same_time()
+    {
+        await Remind("tea", 30 * Minute);
+        var leader = await AwaitLeader();
+        Network.Drop<AppendEntriesReply>(to: leader);
+        ((VirtualScheduler)Sys.Scheduler).Shift(60 * Minute);
+        await Advance(TimeSpan.FromMilliseconds(100));
+
+        Assert.Contains(Status(leader).Problems, problem => problem.Kind == ProblemKind.ClockAhead);
+        Assert.Equal(1, Status(leader).PendingTimers);
+
+        Network.Heal();
+        await Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Empty(Status(leader).Problems);
+        Assert.Equal("tea", Assert.Single(await Rings()).Name);
     }
 
     [Fact]
