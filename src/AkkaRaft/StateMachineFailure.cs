@@ -28,6 +28,9 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
     /// </summary>
     internal string CommandOptions { get; init; } = "";
 
+    /// <summary>Whether the halt ends if a former leader says what it did with the command.</summary>
+    internal bool AwaitsFormerLeader { get; init; }
+
     private OperatorCommands Commands => new(CommandOptions);
 
     private string Others => string.Join(", ", AppliedBy);
@@ -37,6 +40,9 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
     private string Advice => (IsDivergence, AppliedBy.Count > 0) switch
     {
         (false, true) => $"{Others} applied it, so it cannot be skipped. Restart this server with the same build and settings",
+        (false, false) when AwaitsFormerLeader =>
+            "Start that member, or restart it if it hangs. If it is gone, remove it. If it is gone or has forgotten, skip this command and"
+            + $" the waiting ones that fail in the same way with {Commands.Quote($"skip {Index} --all")}",
         (false, false) => $"{ConditionOfSkip}Deploy code that can apply the entry, or skip it with {Commands.Quote($"skip {Index}")}",
         (true, true) =>
             $"The right state is on {Others}. Restart this server with the same build and settings, and put a new rule behind a new"
@@ -55,6 +61,7 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
         {
             AppliedBy = halt.AppliedBy,
             IsDivergence = halt.Failure.Divergence is not null,
+            AwaitsFormerLeader = halt.Reason == HaltReason.LeaderUnheard,
             CommandOptions = commands.Options,
         };
 
@@ -65,7 +72,7 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
         HaltReason.WasApplied => ". It is not skipped automatically, because a client may have seen it succeed",
         HaltReason.LeaderUnheard =>
             ". It is not skipped automatically, because a client may have seen it succeed on a former leader that is down, hangs or has"
-            + " forgotten it. Starting or restarting that member may be enough",
+            + " forgotten it",
         _ when halt.Failure.Cause is { } cause && OutOfMemory.IsCauseOf(cause) =>
             ". If the command is valid, restart the servers with more memory",
         _ => "",

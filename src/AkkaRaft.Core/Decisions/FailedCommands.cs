@@ -55,12 +55,20 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
             return;
         }
 
-        _waitingSince ??= state.Now;
-        if (state.Now - _waitingSince >= state.Options.MaxApplyDelay && AreAway(unheard, reports))
+        // An operator has decided about a covered entry. It halts only if a member is slow to agree.
+        var isCovered = state.Failures.IsCovered;
+        _waitingSince = isCovered ? state.Failures.Since : _waitingSince ?? state.Now;
+
+        // A halted leader hands over, because its successor may be able to apply the command. If that one throws too, it need not wait again.
+        var hasWaited = state.Now - _waitingSince >= state.Options.MaxApplyDelay || (!isCovered && followers.Peers.Any(HasHaltedHere));
+        if (hasWaited && AreAway(unheard, reports))
         {
             state.Failures.OnLeaderUnheard();
         }
     }
+
+    private bool HasHaltedHere(Progress peer) =>
+        peer.Contact.HealthLevel == HealthLevel.Unhealthy && state.Reports.Of(peer.Id)?.FailedAt == state.Failures.FailedAt;
 
     /// <summary>Whether a report that has no outcome also proves that a former leader will not try the entry later.</summary>
     private bool Denies(StateReport report, FormerLeader leader) =>

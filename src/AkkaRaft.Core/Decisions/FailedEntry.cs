@@ -45,6 +45,10 @@ internal sealed class FailedEntry(ServerState state)
     /// <summary>Whether a leader has applied the entry, so that only an operator can skip it.</summary>
     public bool IsKnownSuccess => IsUnresolved && FailedAt <= state.Commits.LastOutcome;
 
+    /// <summary>Whether an operator's skip of an earlier entry covers this one too.</summary>
+    public bool IsCovered =>
+        IsBlocked && state.Skips.Cover(FailedAt, Current!.Kind, state.Reports.All.Max(report => report.LeaderApplied));
+
     /// <summary>The failure as clients see it. It is set once the other members have had time to report.</summary>
     public StateMachineHalted? Halt { get; private set; }
 

@@ -108,8 +108,7 @@ internal sealed class StateMachineDecisions(ServerState state, ProgressTracker f
     /// <summary>Skips an entry that an operator's earlier skip covers, after the same checks. Call this after each input.</summary>
     public void SkipIfCovered()
     {
-        var isCovered = state.Failures is { IsBlocked: true, Current: { } failure } && state.Skips.Cover(failure.Index, failure.Kind);
-        if (isCovered && state.Configuration.Members.All(AgreesToSkip))
+        if (state.Failures.IsCovered && state.Configuration.Members.All(AgreesToSkip))
         {
             log.TryAppend(new SkipEntry(state.Failures.FailedAt));
         }

@@ -71,7 +71,7 @@ internal sealed class Operator(World world, SimulationRandom random)
         else if (!halt.AppliedBy.Except(Gone).Any())
         {
             world.Statistics.ChangesAccepted++;
-            Skip(leader, halt.Failure.Index);
+            Skip(leader, halt, all: false);
         }
     }
 
@@ -82,17 +82,19 @@ internal sealed class Operator(World world, SimulationRandom random)
         if (isOwnJob && _gone is not null && server.History.Invariants.Halts.IsLeaderAway(server, halt.Failure.Index))
         {
             world.Statistics.OperatorSkips++;
-            Skip(server, halt.Failure.Index);
+            Skip(server, halt, all: true);
         }
     }
 
     /// <summary>Every member must agree. Stopping those that are gone stands for their removal, which would change the prospects.</summary>
-    private void Skip(SimulatedServer leader, LogIndex index)
+    private void Skip(SimulatedServer leader, StateMachineHalted halt, bool all)
     {
+        var index = halt.Failure.Index;
+        var skip = new SkipEntry(index) { Covers = all ? halt.Failure.Kind : null };
         var gone = _gone?.Where(server => leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
         if (gone.Count == 0 || gone.Contains(leader))
         {
-            world.Developer.Propose(leader, new SkipEntry(index));
+            world.Developer.Propose(leader, skip);
             return;
         }
 
@@ -104,7 +106,7 @@ internal sealed class Operator(World world, SimulationRandom random)
 
         if (!world.Servers.Any(server => server.IsUp && server.History == leader.History && Objects(server)))
         {
-            leader.ProposeUnchecked(new SkipEntry(index));
+            leader.ProposeUnchecked(skip);
         }
 
         // Like the leader's own check, this passes over a member that has halted at a later digest.

@@ -72,17 +72,37 @@ public sealed class DeploymentTests : AgendaKit
         Assert.All(Members, server => Assert.Equal(commands, Status(server).LastEventPosition));
     }
 
-    [Fact]
-    public async Task An_operator_can_give_up_a_command_that_only_a_dead_leader_has_answered()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(30)]
+    public async Task One_decision_of_an_operator_gives_up_the_commands_that_only_a_dead_leader_has_answered(int commands)
     {
-        var leader = await SucceedOnTheLeaderAlone();
+        var leader = await SucceedOnTheLeaderAlone(commands);
         var others = await HaltWithout(leader);
-
         var admin = CreateClient([.. others.Select(AddressOf)]);
         await Await(admin.RemoveMemberAsync(leader));
-        await Await(admin.SkipEntryAsync(Status(await AwaitLeader()).StateMachineFailure!.Index));
+        var halted = Status(await AwaitLeader());
+        Assert.EndsWith($"`akkaraft skip {halted.StateMachineFailure!.Index} --all`", $"{halted.StateMachineFailure}");
+
+        await Await(admin.SkipEntriesAsync(halted.StateMachineFailure.Index));
 
         await AssertSkipped(events: 0, others);
+        Assert.Equal(halted.Term, Status(await AwaitLeader()).Term);
+    }
+
+    [Fact]
+    public async Task The_members_wait_for_a_dead_leader_only_once_before_all_have_halted()
+    {
+        var leader = await SucceedOnTheLeaderAlone();
+        var others = Members.Except([leader]).ToList();
+        _mayStumble = false;
+        await Crash(leader);
+        Network.Heal();
+        await Await(() => others.Exists(server => Status(server).StateMachineFailure is not null), "the first halt");
+
+        await Advance(TimeSpan.FromSeconds(2));
+
+        Assert.All(others, server => Assert.NotNull(Status(server).StateMachineFailure));
     }
 
     [Fact]
@@ -322,7 +342,7 @@ public sealed class DeploymentTests : AgendaKit
         var failure = Status(others[0]).StateMachineFailure!;
 
         Assert.Contains("on a former leader that is down, hangs or has forgotten it", $"{failure}");
-        Assert.Contains("If a member is down, start or remove it", $"{failure}");
+        Assert.Contains("If it is gone, remove it", $"{failure}");
         var admin = CreateClient([.. others.Select(AddressOf)]);
         await Await(admin.RemoveMemberAsync(leader));
         await Await(admin.SkipEntryAsync(failure.Index));
@@ -347,6 +367,26 @@ public sealed class DeploymentTests : AgendaKit
         await Deploy(isFixed: true);
         Assert.True(await Await(Client.ProposeAsync(new Stumble())));
         await Deploy(isFixed: false);
+        await AwaitHalt(Members);
+    }
+
+    [Fact]
+    public async Task A_skip_does_not_cover_an_entry_that_has_succeeded_after_it_and_fails_with_a_later_build()
+    {
+        await Deploy(isFixed: true);
+        await Await(Client.ProposeAsync(new Stumble()));
+        await Await(Client.ProposeAsync(new Stumble()));
+        await AwaitMembers();
+        _mayStumble = false;
+        await Deploy(() => new Agenda { MayStumble = () => _mayStumble });
+        await AwaitHalt(Members);
+        _mayStumble = true;
+        await Await(Client.SkipEntriesAsync(Status(Members[0]).StateMachineFailure!.Index));
+        await AwaitMembers();
+        Assert.All(Members, server => Assert.Equal(1, Status(server).LastEventPosition));
+
+        await Deploy(isFixed: false);
+
         await AwaitHalt(Members);
     }
 
