@@ -91,7 +91,10 @@ internal sealed class Operator(World world, SimulationRandom random)
     {
         var index = halt.Failure.Index;
         var skip = new SkipEntry(index) { Covers = all ? halt.Failure.Kind : null };
-        var gone = _gone?.Where(server => leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
+
+        // A member that has formed a second cluster never answers this one, so an operator would remove it too.
+        var seconds = world.Servers.Where(server => server.History.IsSecond && server.History != leader.History);
+        var gone = _gone?.Concat(seconds).Where(server => leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
         if (gone.Count == 0 || gone.Contains(leader))
         {
             world.Developer.Propose(leader, skip);
