@@ -86,18 +86,15 @@ internal sealed class Operator(World world, SimulationRandom random)
         }
     }
 
-    /// <summary>Every member must agree. Stopping those that are gone stands for their removal, which would change the prospects.</summary>
+    /// <summary>Every member must agree, so those that are gone are removed first, one at each turn.</summary>
     private void Skip(SimulatedServer leader, StateMachineHalted halt, bool all)
     {
-        var index = halt.Failure.Index;
-        var skip = new SkipEntry(index) { Covers = all ? halt.Failure.Kind : null };
-
-        // A member that has formed a second cluster never answers this one, so an operator would remove it too.
+        // A member that has formed a second cluster never answers this one either.
         var seconds = world.Servers.Where(server => server.History.IsSecond && server.History != leader.History);
         var gone = _gone?.Concat(seconds).Where(server => leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
         if (gone.Count == 0 || gone.Contains(leader))
         {
-            world.Developer.Propose(leader, skip);
+            world.Developer.Propose(leader, new SkipEntry(halt.Failure.Index) { Covers = all ? halt.Failure.Kind : null });
             return;
         }
 
@@ -107,15 +104,6 @@ internal sealed class Operator(World world, SimulationRandom random)
             server.RestartAfter(-1);
         }
 
-        if (!world.Servers.Any(server => server.IsUp && server.History == leader.History && Objects(server)))
-        {
-            leader.ProposeUnchecked(skip);
-        }
-
-        // Like the leader's own check, this passes over a member that has halted at a later digest.
-        bool Objects(SimulatedServer server) =>
-            server.StateMachine.LastIndex >= index.Value && !(HasDiverged(leader) && HasDiverged(server));
-
-        static bool HasDiverged(SimulatedServer server) => server.Core?.Halt?.Failure.Divergence is not null;
+        world.Administrator.Change(leader, new RemoveMember(gone[0].Id));
     }
 }
