@@ -68,7 +68,7 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
     }
 
     private bool HasHaltedHere(Progress peer) =>
-        peer.Contact.HealthLevel == HealthLevel.Unhealthy && state.Reports.Of(peer.Id)?.FailedAt == state.Failures.FailedAt;
+        peer.Contact.HealthLevel != HealthLevel.Healthy && state.Reports.Of(peer.Id)?.FailedAt == state.Failures.FailedAt;
 
     /// <summary>Whether a report that has no outcome also proves that a former leader will not try the entry later.</summary>
     private bool Denies(StateReport report, FormerLeader leader) =>

@@ -45,6 +45,11 @@ internal sealed class HealthMonitor(ServerState state)
     {
         get
         {
+            if (OnlyAwaitsFormerLeader)
+            {
+                return HealthLevel.Degraded;
+            }
+
             if (!IsHealthy && !OnlyWaitsForDecision)
             {
                 return HealthLevel.Unhealthy;
@@ -118,6 +123,13 @@ internal sealed class HealthMonitor(ServerState state)
     private bool OnlyWaitsForDecision => state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
         && (Reasons & ~UnhealthyReasons.ApplyLagging) == UnhealthyReasons.None;
 
+    /// <summary>
+    /// Whether the state machine has halted only because a former leader is away. Its state is right, and an operator's skip needs a leader
+    /// at that entry. So it does better than a leader that has halted for a fault of its own.
+    /// </summary>
+    private bool OnlyAwaitsFormerLeader => state.Failures is { Halt.Reason: HaltReason.LeaderUnheard, IsKnownSuccess: false }
+        && (Reasons & ~UnhealthyReasons.ApplyLagging) == UnhealthyReasons.StateMachineHalted;
+
     /// <summary>Whether a follower would do better than this server, which is an unhealthy leader.</summary>
     public bool IsWorseThan(HealthLevel follower)
     {
@@ -132,8 +144,8 @@ internal sealed class HealthMonitor(ServerState state)
             return false;
         }
 
-        var isOnlySlow = (Reasons & ~Slowness) == UnhealthyReasons.None;
-        return follower == HealthLevel.Healthy || (follower == HealthLevel.Degraded && !isOnlySlow);
+        var isOnlyDelayed = (Reasons & ~Slowness) == UnhealthyReasons.None || OnlyAwaitsFormerLeader;
+        return follower == HealthLevel.Healthy || (follower == HealthLevel.Degraded && !isOnlyDelayed);
     }
 
     /// <summary>Notes whether the state machine or the journal is degraded. Call this before each input.</summary>

@@ -118,6 +118,21 @@ public class FailedCommandTests
         Assert.Equal([Decision], Decisions(Report(scene, S2)));
     }
 
+    /// <summary>A leader that has diverged never reaches the entry, so no operator could skip it there.</summary>
+    [Fact]
+    public void A_server_that_has_halted_only_for_a_former_leader_may_still_take_over()
+    {
+        var scene = FailedLeader();
+        Report(scene, S3);
+        Wait(scene, seconds: 11, silent: S2);
+        Assert.Equal(HaltReason.LeaderUnheard, scene.Server.Halt!.Reason);
+        scene.Receive(scene.Append(S3, 4, 3, [], commit: 4, term: 4) with { LeaderApplied = I(1) });
+
+        scene.Receive(new TimeoutNow(S3, S1, T(4)));
+
+        Assert.Equal(RaftRole.Candidate, scene.Server.Role);
+    }
+
     [Fact]
     public void Nothing_is_skipped_while_a_member_answers_heartbeats_and_has_not_reported()
     {
