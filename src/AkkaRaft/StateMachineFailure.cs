@@ -35,21 +35,24 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
 
     private string Others => string.Join(", ", AppliedBy);
 
-    private string ConditionOfSkip => Servers.Count < Members ? "If a member is down, start or remove it before a skip. " : "";
+    private string ConditionOfSkip => Servers.Count < Members
+        ? "If a member is down, start it: it may get past the entry. If it is gone, remove it before a skip. "
+        : "";
 
+    /// <remarks>A region's status keeps only the sentence with the command, so that sentence must have the safe way too.</remarks>
     private string Advice => (IsDivergence, AppliedBy.Count > 0) switch
     {
         (false, true) => $"{Others} applied it, so it cannot be skipped. Restart this server with the same build and settings",
         (false, false) when AwaitsFormerLeader =>
-            "Start that member, or restart it if it hangs. If it is gone, remove it. If it is gone or has forgotten, skip this command and"
-            + $" the waiting ones that fail in the same way with {Commands.Quote($"skip {Index} --all")}",
+            "Start the former leader, or restart it if it hangs; if it is gone, remove it; and only if it is gone or has forgotten, skip"
+            + $" this command and the waiting ones that fail in the same way with {Commands.Quote($"skip {Index} --all")}",
         (false, false) => $"{ConditionOfSkip}Deploy code that can apply the entry, or skip it with {Commands.Quote($"skip {Index}")}",
         (true, true) =>
-            $"The right state is on {Others}. Restart this server with the same build and settings, and put a new rule behind a new"
-            + $" version of the state machine. If it halts again, take the leader's state with {Commands.Quote("resync")}",
+            $"The right state is on {Others}. A new rule needs a new version of the state machine. Restart this server with the build and"
+            + $" settings of {AppliedBy[0]}, and if it halts again, take the leader's state with {Commands.Quote("resync")}",
         (true, false) =>
-            "Restart all servers with the former build and settings, or with a build that keeps the former rule until a new version of"
-            + $" the state machine is active. {ConditionOfSkip}To keep the changed state on purpose, run {Commands.Quote($"skip {Index}")}",
+            $"{ConditionOfSkip}Restart all servers with the former build and settings, or with a build that keeps the former rule until a"
+            + $" new version is active; only to keep the changed state on purpose, run {Commands.Quote($"skip {Index}")}",
     };
 
     /// <inheritdoc />

@@ -183,7 +183,7 @@ internal sealed class StateMachineDecisions(ServerState state, ProgressTracker f
         if (state.Failures.HasHalted)
         {
             return $"the leader {state.Id} has halted at entry {state.Failures.FailedAt} too. Start a member that has the right state,"
-                + " and promote it if it is a learner";
+                + " and promote it if it is a learner. If there is none, follow the advice in the leader's status";
         }
 
         return state.Machine.Profile.TakesSnapshots ? null : "the leader takes no snapshots, so it cannot send its state";

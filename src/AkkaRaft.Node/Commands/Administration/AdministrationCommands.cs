@@ -51,7 +51,7 @@ internal static class AdministrationCommands
         {
             await call.LoginAsync();
             await call.Client.ResyncAsync();
-            call.Print("The servers that have diverged now take the leader's state.", new { resync = true });
+            call.Print("If a server has diverged, it now takes the leader's state. Any other keeps its own.", new { resync = true });
         }, RegionScope.EachGroup);
 
     public static Command CreateActivate()

@@ -119,8 +119,9 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.DiskFull, $"the disk of {Id} is full. Free some space, or lower akka-raft.min-free-disk");
         }
 
-        // Entries wait behind a digest that differs, but the state machine is not slow.
-        if (reasons.HasFlag(UnhealthyReasons.ApplyLagging) && !reasons.HasFlag(UnhealthyReasons.Diverged))
+        // Entries wait behind a halt, but the state machine is not slow.
+        var hasHalted = (reasons & (UnhealthyReasons.Diverged | UnhealthyReasons.StateMachineHalted)) != 0;
+        if (reasons.HasFlag(UnhealthyReasons.ApplyLagging) && !hasHalted)
         {
             yield return DescribeLag();
         }

@@ -63,6 +63,7 @@ public sealed class DeploymentTests : AgendaKit
         var others = await HaltWithout(leader);
         var refused = await Assert.ThrowsAsync<QueryFailedException>(Rings);
         Assert.Equal(RejectionReason.StateMachineHalted, refused.Reason);
+        Assert.All(others, server => Assert.Equal(ProblemKind.StateMachineHalted, Assert.Single(Status(server).Problems).Kind));
 
         _mayStumble = true;
         await Restart(leader);
@@ -342,7 +343,7 @@ public sealed class DeploymentTests : AgendaKit
         var failure = Status(others[0]).StateMachineFailure!;
 
         Assert.Contains("on a former leader that is down, hangs or has forgotten it", $"{failure}");
-        Assert.Contains("If it is gone, remove it", $"{failure}");
+        Assert.Contains("if it is gone, remove it", $"{failure}");
         var admin = CreateClient([.. others.Select(AddressOf)]);
         await Await(admin.RemoveMemberAsync(leader));
         await Await(admin.SkipEntryAsync(failure.Index));

@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.TestKit;
 using AkkaRaft.Tests.Server.Applying;
 
@@ -29,7 +30,7 @@ public sealed class DivergenceTests : LedgerKit
     public async Task After_a_crash_a_new_rule_halts_all_servers_until_the_former_build_is_back()
     {
         var failure = await HaltAllAfterCrash();
-        Assert.Contains("Restart all servers with the former build", $"{failure}");
+        Assert.Contains("Restart all servers with the former build", OperatorCommands.Shortened($"{failure}", maxLength: 200));
         var refused = await Assert.ThrowsAsync<QueryFailedException>(Balance);
         Assert.Contains($"`akkaraft skip {failure.Index}`", refused.Message);
         await Assert.ThrowsAsync<ProposalRejectedException>(() => Deposit(100));
