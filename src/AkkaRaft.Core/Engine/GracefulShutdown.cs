@@ -9,7 +9,7 @@ internal enum StopPhase
     /// <summary>The server has not been told to stop.</summary>
     None,
 
-    /// <summary>The server still serves as the leader, and puts the digest of its state into the log.</summary>
+    /// <summary>The server keeps its role until the log has a digest of the leader's state.</summary>
     Recording,
 
     /// <summary>The server is transferring its leadership, or waits to learn the outcome of the entries in its log.</summary>
@@ -31,6 +31,7 @@ internal enum StopPhase
 /// <summary>Takes a server through the phases of a graceful shutdown.</summary>
 internal sealed class GracefulShutdown(ServerState state)
 {
+    private readonly LastCheck _check = new(state);
     private readonly LastOutcomes _outcomes = new(state);
     private TimeSpan _deadline;
 
@@ -66,7 +67,7 @@ internal sealed class GracefulShutdown(ServerState state)
     /// <summary>Moves on to the next phase, if the current one has ended. Call this after each input.</summary>
     public void Continue(RoleState role, LogCompactor snapshots)
     {
-        if (Phase == StopPhase.Recording && role is not LeaderState { IsRecording: true })
+        if (Phase == StopPhase.Recording && !IsRecording(role))
         {
             Enter(StopPhase.HandingOver, 2 * state.Options.ElectionTimeoutMax);
             (role as LeaderState)?.TransferForStop();
@@ -97,6 +98,8 @@ internal sealed class GracefulShutdown(ServerState state)
         Phase = phase;
         _deadline = state.Now + timeout < _end ? state.Now + timeout : _end;
     }
+
+    private bool IsRecording(RoleState role) => role is LeaderState leader ? leader.IsRecording : _check.Await(role);
 
     private bool IsHandingOver(RoleState role) => role switch
     {

@@ -277,8 +277,12 @@ internal sealed class RaftServer
             case RebuildRequested wanted:
                 OnRebuildWanted(wanted);
                 break;
-            case ReportReceived { Report: var report }:
-                OnReport(report);
+            case ReportReceived { Report: var report } when _state.Reports.Accepts(report):
+                _state.Reports.Add(report);
+                _state.Failures.ReportHalt();
+                Role.Handle(input);
+                break;
+            case ReportReceived:
                 break;
             case Stopping:
                 _state.Stop.Begin();
@@ -368,15 +372,6 @@ internal sealed class RaftServer
         }
 
         _state.Commits.Rebuild(wanted, _snapshots);
-    }
-
-    private void OnReport(StateReport report)
-    {
-        if (_state.Reports.Accepts(report))
-        {
-            _state.Reports.Add(report);
-            _state.Failures.ReportHalt();
-        }
     }
 
     /// <summary>Checks who has sent a message, and returns whether Raft may see it. The paper assumes that no disk is ever lost.</summary>

@@ -40,7 +40,7 @@ internal sealed class LeaderSleep(
 
         RefreshContact();
         var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping or RequestOverdue
-            or ReportReceived { Report.Divergence: not null } or FormatAllowed
+            or ReportReceived { Report: { Divergence: not null } or { WantsDigest: true } } or FormatAllowed
             or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
             or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
 

@@ -37,6 +37,9 @@ internal sealed record StateReport(
     /// <summary>Whether its state machine waits at <see cref="FailedAt"/>, with no skip, snapshot or retry on its way.</summary>
     public bool IsBlocked { get; init; }
 
+    /// <summary>Whether the sender is stopping, and asks its leader to log a digest first.</summary>
+    public bool WantsDigest { get; init; }
+
     /// <summary>Set if it has failed because its state contradicts the digest at <see cref="FailedAt"/>.</summary>
     public Divergence? Divergence { get; init; }
 }

@@ -83,6 +83,7 @@ internal sealed class ReplicatedState<TAnswer>
         LastChange = LastChange,
         LastCompared = _lastCompared,
         LastRecorded = _lastRecorded,
+        LeaderBuildId = Leader.LeaderBuildId,
         LastAccepted = _lastAccepted,
         LastSkipped = LogIndex.Max(_lastDecided, _skipped.Max),
         NeedsTime = _code.NeedsTime,

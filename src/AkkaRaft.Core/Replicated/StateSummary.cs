@@ -31,6 +31,9 @@ internal sealed record StateSummary
     /// <summary>The last entry since the state was restored with which an operator has vouched for the leader's state, or 0.</summary>
     public LogIndex LastAccepted { get; init; }
 
+    /// <summary>The build of the leader whose entries were applied last, or 0.</summary>
+    public long LeaderBuildId { get; init; }
+
     /// <summary>The last entry that was skipped, or 0.</summary>
     public LogIndex LastSkipped { get; init; }
 

@@ -192,7 +192,7 @@ internal sealed class FollowerState(
     /// Whether this server is stopping, and leaves the entries to the others. Its last snapshot then covers every entry that it has helped
     /// to commit. So the next leader need not replay them, perhaps with other code. It still needs decisions and digests.
     /// </summary>
-    private bool IsStoppingBefore(AppendEntries request) => State.Stop.Phase != StopPhase.None && request.Entries.Count > 0
+    private bool IsStoppingBefore(AppendEntries request) => State.Stop.Phase >= StopPhase.HandingOver && request.Entries.Count > 0
         && !State.Failures.AwaitsDecision && !State.Checks.IsComparing && !request.Entries.Any(entry => entry.Payload is SkipEntry);
 
     /// <summary>Whether the disk has space, and the entries that wait for a slow state machine leave enough memory.</summary>

@@ -153,6 +153,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
                 _decisions.OnRequest(submit);
                 break;
             case Stopping when !IsTransferring:
+            case ReportReceived { Report.WantsDigest: true } when !IsTransferring && State.Stop.Phase == StopPhase.None:
                 _comparisons.Hurry();
                 break;
             case Applied:

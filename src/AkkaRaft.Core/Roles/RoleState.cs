@@ -65,7 +65,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply }:
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
-            case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
+            case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed or ReportReceived:
             case DiskSpaceChanged or Applied or ApplyThrew or Stopping or LinksChanged or LeaderGone or LeaderMissed:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;

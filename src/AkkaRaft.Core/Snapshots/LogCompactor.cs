@@ -120,7 +120,10 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     public void TakeLast()
     {
         var isOn = state.Machine.Profile.TakesSnapshots && (state.Options.SnapshotEntries > 0 || state.Options.SnapshotBytes > 0);
-        if (isOn && state.HasSoundState && MayTakeUnchecked && state.Machine.Summary.LastChange > LastIndex)
+
+        // Clients have their results from the leader's build. If this one differs, a replay with the next build is the better bet.
+        var isSuspect = state.Machine.HasUncheckedChanges && state.Machine.IsOtherBuild(state.Machine.Summary.LeaderBuildId);
+        if (isOn && !isSuspect && state.HasSoundState && MayTakeUnchecked && state.Machine.Summary.LastChange > LastIndex)
         {
             RequestSnapshot();
         }

@@ -748,7 +748,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         var phase = _server.Protocol.StopPhase;
 
         // A leader serves while it records its digest, so that writes wait only for the transfer. The only voter has no successor.
-        var isClosing = phase == StopPhase.Recording ? _server.Protocol.Configuration.Voters.Length == 1 : phase != StopPhase.None;
+        var mayServe = phase == StopPhase.Recording && _server.Protocol.Configuration.Voters.Length > 1
+            && _server.Protocol.Leader == _server.Id;
+        var isClosing = phase != StopPhase.None && !mayServe;
         if (isClosing && !_batch.IsClosed)
         {
             _batch.Close();

@@ -16,6 +16,7 @@ internal static class DigestScenarios
         new("new-rule-after-a-crash-is-accepted", script => CrashHaltsAll(script, accepts: true)),
         new("new-rule-on-one-server-at-a-time-keeps-the-past", RollingKeepsThePast),
         new("server-with-another-setting-stays-halted", OtherSettingStaysHalted),
+        new("follower-with-another-setting-keeps-no-last-snapshot", OtherSettingKeepsNoLastSnapshot),
         new("crashed-server-takes-a-past-that-it-cannot-replay", CrashedServerTakesThePast),
     ];
 
@@ -100,6 +101,28 @@ internal static class DigestScenarios
         leader.RestartAfter(0);
         odd.BeginStop(restartAfter: 0);
         stage.RunFor(Bound);
+        RequireAllServe(stage);
+    }
+
+    /// <summary>No regular digest is due, and the leader has no majority left when it stops. The builds are the same.</summary>
+    private static void OtherSettingKeepsNoLastSnapshot(Script script)
+    {
+        var stage = LoadedStage(script);
+        var leader = stage.AwaitLeader();
+        var odd = stage.Others(leader).First();
+        var behind = stage.Others(leader).Last();
+        odd.Setting = 7;
+        odd.Stop("it gets another setting", restartAfter: 0);
+        stage.RunFor(Duration.Second);
+        behind.Stop("it is killed", restartAfter: Bound);
+        stage.RunFor(Duration.Second);
+
+        odd.Setting = null;
+        odd.BeginStop(restartAfter: Bound);
+        stage.Await(() => !odd.IsUp, Bound, "the follower has stopped");
+        leader.BeginStop(restartAfter: 2 * Bound);
+
+        stage.RunFor(3 * Bound);
         RequireAllServe(stage);
     }
 
