@@ -291,6 +291,19 @@ public class FormationTests
         Assert.Equal(0, scene.Server.History);
     }
 
+    /// <summary>A stopping server applies what the members have applied, but their indexes are from another backup.</summary>
+    [Fact]
+    public void Restored_data_take_no_report_from_a_member_that_has_no_history_either()
+    {
+        var restored = new ClusterConfiguration([S1], [], [S2, S3], [], [S2, S3]);
+        var scene = new Scene(DiskOf(restored, history: 0), members: Members(3), incarnation: 10, newHistory: New);
+        var report = new StateReport(S2, S1, History: 0, LastApplied: I(2), FailedAt: I(0), LatestVersion: 1, WantsReply: false);
+
+        scene.Step(new ReportReceived(scene.Now, report));
+
+        Assert.Null(scene.Server.ReportOf(S2));
+    }
+
     [Fact]
     public void Restored_data_wait_while_another_member_has_a_history_and_are_not_overwritten()
     {

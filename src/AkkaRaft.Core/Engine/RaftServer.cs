@@ -277,7 +277,7 @@ internal sealed class RaftServer
             case RebuildRequested wanted:
                 OnRebuildWanted(wanted);
                 break;
-            case ReportReceived { Report: var report } when _state.Reports.Accepts(report):
+            case ReportReceived { Report: var report } when _state.Reports.Accepts(report) && !_formation.HoldsRestoredData:
                 _state.Reports.Add(report);
                 _state.Failures.ReportHalt();
                 Role.Handle(input);

@@ -27,7 +27,8 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     private readonly record struct Confirmation(JoinRequest Request, long Incarnation, int LatestFormat, TimeSpan At);
 
-    private bool HoldsRestoredData => IsWaiting && !state.History.IsNew;
+    /// <summary>Whether this server has a log, but no history yet. Its indexes then mean nothing to any other server.</summary>
+    public bool HoldsRestoredData => IsWaiting && !state.History.IsNew;
 
     private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
 
