@@ -101,8 +101,9 @@ public sealed class ChangedRuleTests : IAsyncLifetime, IDisposable
         await Client.TransferLeadershipAsync(new ServerId("node0"));
         await Client.ProposeAsync(new PayIn(100));
 
-        // Its snapshot has the difference, so the right setting alone does not help.
+        // A snapshot from before the next digest has the difference, so the right setting alone does not help.
         await Client.QueryAsync(new GetTotal(), Consistency.LinearizableLocal, _contacts[2]);
+        await Client.TakeSnapshotAsync(_contacts[2]);
         await StopAsync(2);
         Start(2);
         var halted = await UntilAsync(2, status => status.StateMachineFailure is { AppliedBy.Count: 2 });
