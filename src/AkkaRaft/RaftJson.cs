@@ -73,6 +73,9 @@ public static class RaftJson
         options.Converters.Add(new AnyFloatConverter<double>(JsonMetadataServices.DoubleConverter));
         options.Converters.Add(new AnyFloatConverter<float>(JsonMetadataServices.SingleConverter));
         options.Converters.Add(new AnyFloatConverter<Half>(JsonMetadataServices.HalfConverter));
+
+        // Until then, GetTypeInfo builds its result again for each call. A digest may come before the first snapshot has locked them.
+        options.MakeReadOnly();
         return options;
     }
 

@@ -21,8 +21,7 @@ internal static class ValueDigest
 
     private static readonly ConcurrentDictionary<Type, bool> Sets = new();
 
-    /// <summary>For each type in a state, the hashes of its initial values.</summary>
-    private static readonly ConcurrentDictionary<JsonTypeInfo, UInt128[]> InitialHashes = new();
+    private static readonly ConcurrentDictionary<Type, Shape> Shapes = new();
 
     public static UInt128 Of(object? value, Type declared) => DeepStack.Run(() => Of(value, declared, new Walk(IsOfState: true)));
 
@@ -51,10 +50,11 @@ internal static class ValueDigest
                 throw new SerializationException($"{JsonShape.NameOf(declared)} is nested more than {DeepStack.MaxDepth} levels deep.");
         }
 
-        var info = RaftJson.States.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
+        var shape = ShapeOf(declared);
+        var info = shape.Info;
         if (info.Kind == JsonTypeInfoKind.Object)
         {
-            return OfObject(value, info, walk.Deeper);
+            return OfObject(value, shape, walk.Deeper);
         }
 
         var element = OrdinalOrderConverter.Handles(info.Type) ? info.Type.GenericTypeArguments[^1] : info.ElementType;
@@ -72,23 +72,26 @@ internal static class ValueDigest
     private static UInt128 OfJson(object value, JsonTypeInfo info) =>
         JsonSerializer.SerializeToUtf8Bytes(value, info) is not [(byte)'0'] and var json ? XxHash128.HashToUInt128(json) : 0;
 
-    private static UInt128 OfObject(object value, JsonTypeInfo declared, Walk walk)
+    private static Shape ShapeOf(Type type) =>
+        Shapes.GetOrAdd(type, static each => new Shape(RaftJson.States.GetTypeInfo(Nullable.GetUnderlyingType(each) ?? each)));
+
+    private static UInt128 OfObject(object value, Shape declared, Walk walk)
     {
         var type = value.GetType();
-        var info = type == declared.Type ? declared : RaftJson.States.GetTypeInfo(type);
-        var sum = declared.PolymorphismOptions is { } polymorphism ? OfDiscriminator(polymorphism, type) : 0;
+        var shape = type == declared.Info.Type ? declared : ShapeOf(type);
+        var sum = declared.Info.PolymorphismOptions is { } polymorphism ? OfDiscriminator(polymorphism, type) : 0;
         JsonElement? json = null;
-        var initial = walk.IsOfState ? InitialHashes.GetOrAdd(info, InitialHashesOf) : [];
-        for (var i = 0; i < info.Properties.Count; i++)
+        var initial = walk.IsOfState ? shape.InitialHashes : [];
+        for (var i = 0; i < shape.Properties.Length; i++)
         {
-            var property = info.Properties[i];
+            var property = shape.Properties[i];
             if (property.Get is { } get && get(value) is var member && property.ShouldSerialize?.Invoke(value, member) != false)
             {
                 var hash = member is null || property.CustomConverter is null
                     ? Of(member, property.PropertyType, walk)
-                    : BytesDigest.Of((json ??= JsonSerializer.SerializeToElement(value, info)).GetProperty(property.Name));
+                    : BytesDigest.Of((json ??= JsonSerializer.SerializeToElement(value, shape.Info)).GetProperty(property.Name));
                 var isUnset = property.ShouldSerialize is null && hash == (i < initial.Length ? initial[i] : 0);
-                sum += isUnset ? 0 : Combine(Of(property.Name), hash);
+                sum += isUnset ? 0 : Combine(shape.NameHashes[i], hash);
             }
         }
 
@@ -125,6 +128,19 @@ internal static class ValueDigest
 
     private static bool IsSet(Type type) =>
         type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ISet<>));
+
+    /// <summary>What is the same for all values of a type. A state can have millions of them.</summary>
+    private sealed class Shape(JsonTypeInfo info)
+    {
+        public JsonTypeInfo Info => info;
+
+        public JsonPropertyInfo[] Properties { get; } = [.. info.Properties];
+
+        public UInt128[] NameHashes { get; } = [.. info.Properties.Select(property => Of(property.Name))];
+
+        /// <summary>Finding these runs the type's constructor, so only the digest of a state asks for them.</summary>
+        public UInt128[] InitialHashes => field ??= InitialHashesOf(info);
+    }
 
     private readonly record struct Walk(bool IsOfState, int Depth = 0)
     {

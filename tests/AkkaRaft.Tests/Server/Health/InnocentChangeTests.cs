@@ -75,6 +75,11 @@ public sealed class InnocentChangeTests() : RaftTestKit(stateMachine: () => new 
         static UInt128 Of(string json) => BytesDigest.Of(stream => stream.Write(Encoding.UTF8.GetBytes(json)));
     }
 
+    /// <summary>It must hold before anything is serialized. A digest may come before the first snapshot.</summary>
+    [Fact]
+    public void The_metadata_of_a_state_is_built_once() =>
+        Assert.Same(RaftJson.States.GetTypeInfo(typeof(Mixed)), RaftJson.States.GetTypeInfo(typeof(Mixed)));
+
     /// <summary>If this fails, servers of two versions of AkkaRaft would halt each other. Raise <c>StateDigests.Version</c>.</summary>
     [Fact]
     public async Task The_digest_of_a_state_changes_only_with_its_version()
