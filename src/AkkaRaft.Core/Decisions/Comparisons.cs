@@ -145,6 +145,13 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
     {
         var isCommitted = state.Commits.CommitIndex >= LogIndex.Max(OwnComparison, urgent.After);
         var timeout = isCommitted ? state.Options.MaxWriteStall : state.Options.ElectionTimeoutMin;
+
+        // Once the digest is logged, the followers wait at it. A successor that is still waiting would hold up all clients.
+        if (_recorded > urgent.After)
+        {
+            timeout += timeout / 2;
+        }
+
         return !IsPossible || !HasQuorum() || state.DeadlineTimer.IsDueElseSet(urgent.Since + timeout);
     }
 

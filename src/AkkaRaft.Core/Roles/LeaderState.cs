@@ -284,7 +284,13 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         LeaveJointConsensusIfDue();
-        _comparisons.AppendDue();
+
+        // The target would have to wait at a slow digest for its own, with all clients behind it.
+        if (_comparisons.IsQuick || _transfers.Current is not { AwaitsDigest: false })
+        {
+            _comparisons.AppendDue();
+        }
+
         _transfers.ContinueIfRecorded();
         if (IsLeaving)
         {
