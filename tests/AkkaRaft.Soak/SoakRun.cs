@@ -78,6 +78,7 @@ internal sealed class SoakRun(SoakOptions options, string folder, Action<string>
         await subject.StartTimersAsync();
         await using var sampling = new Background(_log, token => _usage.SampleAsync(subject.Cluster, _registers, token));
         await using var following = new Background(_log, token => subject.FollowAsync(_registers.Published, token));
+        await using var skipping = new Background(_log, token => SkipOperator.WatchAsync(subject.Cluster, token));
         await using var workload = new Workload(subject, _registers);
         var nemesis = new Nemesis(subject, workload);
         var start = _log.Now;

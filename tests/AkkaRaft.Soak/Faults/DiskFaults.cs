@@ -54,6 +54,7 @@ internal static class DiskFaults
         {
             SoakNode.Kill(node);
             node.Disk.Wipe();
+            strike.Cluster.HasLostDisk = true;
             strike.Cluster.Damaged = null;
             await strike.WaitAsync(0.01, 4);
             strike.Cluster.Start(node);
@@ -66,6 +67,7 @@ internal static class DiskFaults
         var node = strike.Cluster.Damaged ??= drawn;
         SoakNode.Kill(node);
         node.MayStop = true;
+        strike.Cluster.HasLostDisk = true;
         await strike.OnAsync([node, node.Disk.Damage(strike.Random)], async () =>
         {
             await strike.WaitAsync(0.01, 4);

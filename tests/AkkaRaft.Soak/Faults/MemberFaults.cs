@@ -48,6 +48,7 @@ internal static class MemberFaults
         var drawn = await strike.VictimAsync();
         var node = strike.Cluster.Damaged ?? drawn;
         SoakNode.Kill(node);
+        strike.Cluster.HasLostDisk = true;
         await RemoveAsync(strike, node);
     }
 

@@ -25,6 +25,7 @@ internal sealed class Cluster : IDisposable
     private volatile ImmutableList<SoakNode> _members = [];
     private volatile Build _build = Build.First;
     private volatile bool _hasSlowDisks;
+    private volatile bool _hasLostDisk;
     private int _created;
 
     public Cluster(string name, SoakOptions options, RunLog log)
@@ -65,6 +66,13 @@ internal sealed class Cluster : IDisposable
     {
         get => _hasSlowDisks;
         set => _hasSlowDisks = value;
+    }
+
+    /// <summary>Whether a fault has wiped or damaged a disk, or has ended a node for good.</summary>
+    public bool HasLostDisk
+    {
+        get => _hasLostDisk;
+        set => _hasLostDisk = value;
     }
 
     public string FileOf(string name) => Path.Combine(_folder, name);

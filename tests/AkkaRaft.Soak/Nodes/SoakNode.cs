@@ -144,7 +144,7 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
 
         Write(line);
 
-        // A wait for a former leader must end when that node is back, or the cluster never becomes healthy.
+        // A wait for a former leader must end when that node is back or SkipOperator has decided, or the cluster never becomes healthy.
         var halts = line.Contains("the state machine has halted", StringComparison.Ordinal)
             && !line.Contains("a former leader that is down", StringComparison.Ordinal);
         if (Array.Exists(Alarms, line.Contains) || (!MayStop && Array.Exists(Stops, line.Contains)) || (halts && !MayHalt && !MayStop))

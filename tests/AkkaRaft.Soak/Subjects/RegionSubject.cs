@@ -146,7 +146,7 @@ internal sealed class RegionSubject(Cluster cluster) : Subject(cluster)
         await Task.WhenAll(subscribers.Select(subscriber => subscriber.DisposeAsync().AsTask()));
     }
 
-    /// <summary>The one thing that needs an operator: Akka.Cluster never takes back an actor system that it has downed.</summary>
+    /// <summary>This needs an operator: Akka.Cluster never takes back an actor system that it has downed.</summary>
     private async Task<string> RestartAsync(SoakNode downed)
     {
         await Cluster.Log.DuringAsync(Operator, $"restarts {downed}, which Akka.Cluster has downed", downed.StopAsync);
