@@ -10,7 +10,7 @@ internal sealed record HostOrder(OrderKind Kind, int Records = 0, int Callers = 
 
 internal enum OrderKind
 {
-    /// <summary>Only report the role.</summary>
+    /// <summary>Only report the role and the last applied entry.</summary>
     Status,
 
     /// <summary>Reserve one seat, and keep trying until that succeeds.</summary>
@@ -35,6 +35,8 @@ internal enum OrderKind
 internal sealed record HostResult
 {
     public bool IsLeader { get; init; }
+
+    public long LastApplied { get; init; }
 
     public int Records { get; init; }
 

@@ -46,7 +46,7 @@ await desk.ServeAsync(async order => order.Kind switch
     OrderKind.Replace => await callers.ReplaceAsync(order.Records, order.Callers, order.Commands),
     OrderKind.Count => new HostResult { Records = await client.QueryAsync(new CountSeats()) },
     OrderKind.Snapshot => await TakeSnapshotAsync(),
-    _ => new HostResult { IsLeader = await IsLeaderAsync() },
+    _ => await StatusAsync(),
 });
 await host.StopAsync();
 
@@ -63,8 +63,8 @@ async Task<HostResult> TakeSnapshotAsync()
     return new HostResult();
 }
 
-async Task<bool> IsLeaderAsync()
+async Task<HostResult> StatusAsync()
 {
     var status = await client.StatusAsync($"akka.ssl.tcp://seats@{addresses[node - 1]}");
-    return status.Role == RaftRole.Leader;
+    return new HostResult { IsLeader = status.Role == RaftRole.Leader, LastApplied = status.LastApplied.Value };
 }

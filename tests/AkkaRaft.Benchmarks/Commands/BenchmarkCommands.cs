@@ -27,6 +27,7 @@ internal static class BenchmarkCommands
             RegionsCommand.Create(),
             WarmUpCommand.Create(),
             StateOnDiskCommand.Create(),
+            GracefulStopCommand.Create(),
             PersistenceCommand.Create(),
             RestartCommand.Create(),
             OverloadCommand.Create(),

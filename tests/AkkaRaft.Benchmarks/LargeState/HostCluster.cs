@@ -11,6 +11,9 @@ namespace AkkaRaft.Benchmarks.LargeState;
 /// <summary>A load in the leader's process. <c>LeaderBytes</c> is the median of its resident memory, sampled each second.</summary>
 internal sealed record HostLoad(HostResult Result, double LeaderBytes, double CpuMicrosecondsPerCommand);
 
+/// <summary>A graceful stop of the leader under load. <c>Return</c> is the time from its next start until it has caught up.</summary>
+internal sealed record LeaderRestart(double LongestMilliseconds, long Failures, TimeSpan Exit, TimeSpan Return);
+
 /// <summary>Where the typed host keeps its records. The names are its first argument.</summary>
 internal enum StateKind
 {
@@ -24,12 +27,17 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
 {
     private const int FillingCallers = 1024;
 
+    /// <summary>A load during a stop runs in pieces of this many seconds, so that it ends soon after the stop.</summary>
+    private const double PieceSeconds = 0.5;
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-benchmark-");
     private readonly List<Worker> _hosts = [];
 
     private IReadOnlyList<int> MemberPorts { get; set; } = Ports.Free(ClusterSettings.Nodes);
 
     private string DataFolder => Path.Combine(_folder.FullName, "data");
+
+    private string CertificateFolder => field ??= Certificates.Issue(Path.Combine(_folder.FullName, "certificates")).Folder;
 
     /// <summary>Keeps the data of killed hosts in a folder, with the ports, because the members' addresses are part of the data.</summary>
     public void SaveTo(string folder)
@@ -55,17 +63,9 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     /// <summary>Starts all hosts on their existing data, and returns the time until the first write.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellation)
     {
-        // A .NET host watches its working directory for changes. With the data in there, each write would wake the watcher.
-        var directory = _folder.CreateSubdirectory("content").FullName;
-        var tls = Certificates.Issue(Path.Combine(_folder.FullName, "certificates"));
-        var ports = MemberPorts.Select(port => $"{port}").ToList();
+        var certificates = CertificateFolder;
         var watch = Stopwatch.StartNew();
-        for (var node = 1; node <= ClusterSettings.Nodes; node++)
-        {
-            string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{node}", tls.Folder, .. ports];
-            _hosts.Add(new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment));
-        }
-
+        _hosts.AddRange(Enumerable.Range(0, ClusterSettings.Nodes).Select(place => Launch(place, certificates)));
         await AskAsync(_hosts[0], new HostOrder(OrderKind.FirstWrite), cancellation);
         return watch.Elapsed;
     }
@@ -87,6 +87,36 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
 
         var result = await load;
         return new HostLoad(result, Statistics.Median(memory), 1e6 * (CpuSeconds() - cpuBefore) / result.Commands);
+    }
+
+    /// <summary>Stops the leader gracefully while a follower's process writes. Then starts it again, without load.</summary>
+    public async Task<LeaderRestart> RestartLeaderAsync(int callers, CancellationToken cancellation)
+    {
+        var leader = await LeaderAsync(cancellation);
+        var writer = _hosts.First(host => host != leader);
+        var piece = new HostOrder(OrderKind.Load, records, callers, PieceSeconds);
+        await AskAsync(writer, piece with { Seconds = 2 }, cancellation);
+
+        var first = AskAsync(writer, piece, cancellation);
+        var exit = TimeExitAsync(leader);
+        List<HostResult> loads = [await first];
+        while (!exit.IsCompleted)
+        {
+            loads.Add(await AskAsync(writer, piece, cancellation));
+        }
+
+        var exitTime = await exit;
+        var applied = (await AskAsync(writer, new HostOrder(OrderKind.Status), cancellation)).LastApplied;
+        var place = _hosts.IndexOf(leader);
+        leader.Dispose();
+        var watch = Stopwatch.StartNew();
+        _hosts[place] = Launch(place, CertificateFolder);
+        await AskAsync(_hosts[place], new HostOrder(OrderKind.FirstWrite), cancellation);
+        await Eventually.IsTrueAsync(
+            "the former leader to catch up",
+            async () => (await AskAsync(_hosts[place], new HostOrder(OrderKind.Status), cancellation)).LastApplied >= applied,
+            Worker.Timeout);
+        return new LeaderRestart(loads.Max(load => load.LongestMilliseconds), loads.Sum(load => load.Failures), exitTime, watch.Elapsed);
     }
 
     /// <summary>Has each host take a snapshot, and then writes that many commands. The next start must replay them.</summary>
@@ -126,6 +156,23 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     {
         host.Program.Send(JsonSerializer.Serialize(order));
         return JsonSerializer.Deserialize<HostResult>(await host.ReadAsync(order.Seconds, cancellation))!;
+    }
+
+    private static async Task<TimeSpan> TimeExitAsync(Worker host)
+    {
+        var watch = Stopwatch.StartNew();
+        host.Program.CloseInput();
+        return await host.Program.ExitCodeAsync() == 0
+            ? watch.Elapsed
+            : throw new BenchmarkException($"The leader has not stopped gracefully:\n{host.Program.LastLines}");
+    }
+
+    private Worker Launch(int place, string certificates)
+    {
+        // A .NET host watches its working directory for changes. With the data in there, each write would wake the watcher.
+        var directory = _folder.CreateSubdirectory("content").FullName;
+        string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{place + 1}", certificates, .. MemberPorts.Select(port => $"{port}")];
+        return new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment);
     }
 
     private double CpuSeconds() => _hosts.Sum(host => ProcessFigures.CpuSecondsOf(host.Program.Id));
