@@ -59,7 +59,7 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         var isCovered = state.Failures.IsCovered;
         _waitingSince = isCovered ? state.Failures.Since : _waitingSince ?? state.Now;
 
-        // A halted leader hands over, because its successor may be able to apply the command. If that one throws too, it need not wait again.
+        // A halted leader hands over, because its successor may be able to apply the command. If not, that one need not wait again.
         var hasWaited = state.Now - _waitingSince >= state.Options.MaxApplyDelay || (!isCovered && followers.Peers.Any(HasHaltedHere));
         if (hasWaited && AreAway(unheard, reports))
         {

@@ -4,8 +4,8 @@ using AkkaRaft.Core.Roles;
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>
-/// Lets a stopping follower ask its leader for a digest, and wait for it. The follower may run other code than the leader. Its last snapshot
-/// would then keep another past, and the leader may have no majority left to log a digest when it stops itself.
+/// Lets a stopping follower ask its leader for a digest, and wait for it. The follower may run other code than the leader. Its last
+/// snapshot would then keep another past, and the leader may have no majority left to log a digest when it stops itself.
 /// </summary>
 internal sealed class LastCheck(ServerState state)
 {

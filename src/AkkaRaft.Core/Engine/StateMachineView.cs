@@ -21,7 +21,7 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>Whether the entries of earlier leaders are applied.</summary>
     public bool IsCurrent => UpTo >= InheritedUpTo;
 
-    /// <summary>Whether the user's code has run since the last digest, and since the snapshot that the state machine started from.</summary>
+    /// <summary>Whether the user's code has run since the last digest, and since the snapshot that the state came from.</summary>
     public bool HasUncheckedChanges => Summary.LastChange > LogIndex.Max(Summary.LastRecorded, state.Commits.ApplyBase);
 
     /// <summary>The server's wall clock at the current input.</summary>

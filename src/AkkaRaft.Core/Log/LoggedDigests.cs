@@ -6,7 +6,7 @@ internal sealed class LoggedDigests
     private readonly List<DigestPosition> _digests = [];
 
     /// <summary>The last <see cref="CompareStates"/> entry that was appended; 0 if it has been truncated.</summary>
-    /// <remarks>One in a format without digests does not count. No server holds its snapshots back for it, so it must get no digest.</remarks>
+    /// <remarks>One in a format without digests does not count. Servers do not hold snapshots back for it, so it gets no digest.</remarks>
     public LogIndex LastComparison { get; set; }
 
     public void Add(LogIndex at, DigestEntry digest) => _digests.Add(new DigestPosition(digest.Compared, at));

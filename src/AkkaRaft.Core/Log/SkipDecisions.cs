@@ -61,7 +61,7 @@ internal sealed class SkipDecisions
     public SkipDecision? About(LogIndex index) => _decisions.Count > 0 ? _bySkipped.GetValueOrDefault(index) : null;
 
     /// <summary>Whether an operator has skipped an earlier entry together with all that were waiting and fail in this way.</summary>
-    /// <remarks>Once a leader has applied that skip, the other entries before it have succeeded, and a new failure is not covered.</remarks>
+    /// <remarks>Once a leader has applied that skip, the other entries before it have succeeded. A new failure is not covered.</remarks>
     public bool Cover(LogIndex index, string kind, LogIndex leaderApplied) => _decisions.Skip(CountUpTo(LogIndex.Max(index, leaderApplied)))
         .Any(decision => decision.Skipped < index && decision.Entry.Covers == kind);
 

@@ -171,7 +171,8 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     {
         // A .NET host watches its working directory for changes. With the data in there, each write would wake the watcher.
         var directory = _folder.CreateSubdirectory("content").FullName;
-        string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{place + 1}", certificates, .. MemberPorts.Select(port => $"{port}")];
+        var ports = MemberPorts.Select(port => $"{port}");
+        string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{place + 1}", certificates, .. ports];
         return new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment);
     }
 

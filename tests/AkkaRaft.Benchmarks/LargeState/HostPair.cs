@@ -2,7 +2,7 @@ using AkkaRaft.Benchmarks.Reports;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 
-/// <summary>The typed host of two builds, with equal states in memory. Both clusters stay up and take turns, so they share the noise.</summary>
+/// <summary>The typed host of two builds, with equal states in memory. Both clusters stay up, and take turns.</summary>
 /// <param name="current">The build that is measured.</param>
 /// <param name="baseline">The build that it is compared with.</param>
 /// <param name="records">The size of the state.</param>
