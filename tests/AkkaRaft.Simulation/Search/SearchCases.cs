@@ -52,7 +52,7 @@ internal static class SearchCases
         new("forming-large", script => Forming(script) with { Slow = FromN1 }),
         new("throws-large", script => Throws(script, Election.On(2), Election.On(3)) with { Slow = N1AndN2 }),
         new("throws-by-setting-large", script =>
-            BySetting(script, Election.On(2), PowerLoss.On(1), Restart, Setting) with { Slow = N1AndN2 }),
+            BySetting(script, Election.On(2), PowerLoss.On(1), Restart, Setting) with { Slow = N1AndN2, Repair = RestartIfLeaderUnheard }),
         new("throws-on-slow-links", script => AnyOrder(SettingOnLeader(script))),
         new("throws-and-retries", script => Retries(script) with { Slow = "n2>n1" }),
         new("throws-in-old-build-large", script =>
