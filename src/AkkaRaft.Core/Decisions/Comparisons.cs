@@ -32,8 +32,7 @@ internal sealed class Comparisons(ServerState state, ProgressTracker followers, 
 
     private StateMachineView Machine => state.Machine;
 
-    private bool IsPossible => Machine.Profile.ComparisonInterval is not null && state.Failures.Current is null
-        && state.Configuration.Format >= ClusterFormat.Digests;
+    private bool IsPossible => state.Checks.CanCompare;
 
     /// <summary>The last comparison of this term, or 0. A client may have asked for it.</summary>
     private LogIndex OwnComparison => state.Digests.LastComparison > _inheritedUpTo ? state.Digests.LastComparison : LogIndex.Zero;

@@ -1,4 +1,3 @@
-using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Roles;
 
 namespace AkkaRaft.Core.Engine;
@@ -14,9 +13,6 @@ internal sealed class LastCheck(ServerState state)
     private TimeSpan _since;
     private TimeSpan _nextRequest;
 
-    private bool IsPossible => state.Machine.Profile.ComparisonInterval is not null && state.Failures.Current is null
-        && state.Configuration.Format >= ClusterFormat.Digests;
-
     /// <summary>Returns whether the digest may still come. Call this after each input.</summary>
     public bool Await(RoleState role)
     {
@@ -27,7 +23,7 @@ internal sealed class LastCheck(ServerState state)
             _since = state.Now;
         }
 
-        if (!IsPossible || !role.HasLiveLeader || state.Term.Leader is not { } leader || IsChecked(after))
+        if (!state.Checks.CanCompare || !role.HasLiveLeader || state.Term.Leader is not { } leader || IsChecked(after))
         {
             return false;
         }

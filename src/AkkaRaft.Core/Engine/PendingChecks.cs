@@ -16,6 +16,10 @@ internal sealed class PendingChecks(ServerState state)
     /// <inheritdoc cref="Messages.AppendEntries.LaterDigest" />
     public DigestPosition LaterDigest { private get; set; }
 
+    /// <summary>Whether the state machine has a digest and has not failed, and the cluster's format can log digests.</summary>
+    public bool CanCompare => state.Machine.Profile.ComparisonInterval is not null && state.Failures.Current is null
+        && state.Configuration.Format >= ClusterFormat.Digests;
+
     /// <summary>The last digest that is known to be committed.</summary>
     public DigestPosition LastDigest =>
         state.Digests.LastUpTo(state.Commits.CommitIndex) is var own && own.At >= LaterDigest.At ? own : LaterDigest;

@@ -61,7 +61,7 @@ internal sealed record StateSummary
     /// <summary>The last entry whose timer was skipped, or 0.</summary>
     public LogIndex LastFailedTimer { get; init; }
 
-    /// <summary>The timers whose last command has failed, or null if there are none.</summary>
+    /// <summary>The timers whose commands keep failing, or null if there are none.</summary>
     public FailingTimers? FailingTimers { get; init; }
 
     /// <summary>The position of the last event, or 0.</summary>

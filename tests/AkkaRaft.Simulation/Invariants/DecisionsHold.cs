@@ -41,7 +41,7 @@ internal sealed class DecisionsHold : Invariant
         // A server may try a failed command before it learns the decision. ActsFollowTheLog checks that it then undoes it.
         var isSkipped = Ledger.Skips.TryGetValue(index, out var at) && Ledger.EntryAt(at.Value).Payload is SkipEntry { Error: null };
 
-        // The skip of a digest does not wait for members that lag. Passing one changes no state, and DigestsHold judges it.
+        // The skip of a digest does not wait for members that lag. Passing one changes no state.
         var hasEffect = entry.Payload is not (NoOp or SkippedPayload or DigestEntry);
         Require(!hasEffect || !isSkipped, server, $"it applies entry {index}, which is skipped");
     }
