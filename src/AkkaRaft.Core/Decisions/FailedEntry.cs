@@ -57,8 +57,10 @@ internal sealed class FailedEntry(ServerState state)
     public bool AwaitsDecision => Current is not null && !HasHalted;
 
     /// <summary>Whether a majority is up and past the entry, so that the cluster does not need this server.</summary>
-    public bool IsLeftBehind => Quorum.IsMajority(
-        state.Configuration, [.. state.Reports.Recent.Where(report => report.LastApplied >= FailedAt).Select(report => report.From)]);
+    /// <remarks>The quorum may have changed in the entries that this server has refused.</remarks>
+    public bool IsLeftBehind => state.Reports.Recent.All(report => report.ConfigurationIndex <= state.Commits.CommitIndex)
+        && Quorum.IsMajority(
+            state.Configuration, [.. state.Reports.Recent.Where(report => report.LastApplied >= FailedAt).Select(report => report.From)]);
 
     /// <summary>Whether the state machine is rebuilding its state after an exception, or has only just finished.</summary>
     public bool IsRebuilding => Current is { NeedsRebuild: true } ? state.Now - Since < state.Options.HangTimeout : state.Now < _caughtUpBy;

@@ -44,6 +44,7 @@ internal sealed class StateReports(ServerState state)
             state.Id, member, state.History.Id, machine.UpTo, state.Failures.FailedAt, machine.Profile.LatestVersion, wantsReply)
         {
             CommitIndex = state.Commits.CommitIndex,
+            ConfigurationIndex = state.Configurations.LatestIndex,
             Term = state.CurrentTerm,
             MarkId = machine.Profile.Mark.Id,
             LastAppliedTerm = machine.UpTo >= state.Log.LastIncludedIndex ? state.Log.TermAt(machine.UpTo) : Term.Zero,

@@ -23,6 +23,7 @@ internal static class FailedCommandScenarios
         new("commands-that-fail-everywhere-change-the-leader-once", script => AllCommandsFail(script, Bug.Everywhere)),
         new("priority-waits-until-a-command-succeeds", PriorityWaitsUntilACommandSucceeds),
         new("halted-follower-catches-up-from-a-snapshot", HaltedFollowerCatchesUpFromSnapshot),
+        new("halted-follower-takes-entries-once-a-new-quorum-needs-it", HaltedFollowerJoinsNewQuorum),
         new("follower-with-the-fix-waits-for-its-leader", FollowerWithTheFixWaitsForItsLeader),
         new("success-survives-a-bad-deployment", SuccessSurvivesBadDeployment),
     ];
@@ -248,6 +249,29 @@ internal static class FailedCommandScenarios
     {
         var options = new ProtocolOptions { MaxUnappliedEntries = 10, SnapshotEntries = 50, SnapshotCatchUpEntries = 0 };
         var stage = QuietStage(script, CodeChanges.AtRandom, options);
+        var halted = LeaveHaltedFollowerBehind(stage);
+
+        stage.AwaitCommonLeader();
+        stage.Check(halted.Core!.Halt is null, "the snapshot has ended the halt");
+        stage.End();
+    }
+
+    private static void HaltedFollowerJoinsNewQuorum(Script script)
+    {
+        var stage = QuietStage(script, CodeChanges.AtRandom, new ProtocolOptions { MaxUnappliedEntries = 10 });
+        var halted = LeaveHaltedFollowerBehind(stage);
+        var leader = stage.AwaitLeader();
+
+        stage.Change(leader, stage.Remove(stage.Others(leader).Last().Index));
+
+        stage.AwaitVoters(leader.Index, halted.Index);
+        stage.Write(leader, "x", "last");
+        stage.End();
+    }
+
+    /// <summary>Returns a follower that has halted, and then refused most of 60 commands.</summary>
+    private static SimulatedServer LeaveHaltedFollowerBehind(Stage stage)
+    {
         var leader = stage.StartWithLeader();
         var halted = stage.Others(leader).First();
         foreach (var server in stage.Others(halted))
@@ -263,9 +287,7 @@ internal static class FailedCommandScenarios
             stage.Check(halted.Core!.UnappliedEntries < 30, "its unapplied entries stay bounded");
         }
 
-        stage.AwaitCommonLeader();
-        stage.Check(halted.Core!.Halt is null, "the snapshot has ended the halt");
-        stage.End();
+        return halted;
     }
 
     private static void FollowerWithTheFixWaitsForItsLeader(Script script)
