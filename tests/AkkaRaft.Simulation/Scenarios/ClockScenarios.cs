@@ -19,9 +19,11 @@ internal static class ClockScenarios
         var stage = script.Stage(3, acts: CodeChanges.Never);
         var leader = stage.StartWithLeader();
         var wrong = onLeader ? leader : stage.Others(leader).First();
-        wrong.WallClockError = error;
 
+        // A clock that is ahead would fire a timer that has been started. One that is behind would start a timer that is already due.
+        wrong.WallClockError = Math.Min(error, 0);
         StartTimer(stage, leader);
+        wrong.WallClockError = error;
         stage.RunFor(Bound);
         wrong.WallClockError = 0;
         leader.Stop("it dies", restartAfter: Duration.Second);
