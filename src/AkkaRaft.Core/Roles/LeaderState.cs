@@ -284,13 +284,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         LeaveJointConsensusIfDue();
-
-        // The target would have to wait at a slow digest for its own, with all clients behind it.
-        if (_comparisons.IsQuick || _transfers.Current is not { AwaitsDigest: false })
-        {
-            _comparisons.AppendDue();
-        }
-
+        _comparisons.AppendDue();
         _transfers.ContinueIfRecorded();
         if (IsLeaving)
         {

@@ -40,6 +40,9 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     /// <summary>The mean time that a digest takes.</summary>
     public long MeanDigestTime { get; set; } = 100 * Duration.Microsecond;
 
+    /// <summary>The exact time that each digest takes, or null if it varies around the mean.</summary>
+    public long? DigestTime { get; set; }
+
     /// <summary>Whether commands with <see cref="Bug.WithoutSetting"/> succeed here.</summary>
     public bool HasSetting { get; set; }
 
@@ -93,8 +96,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     {
     }
 
-    void IApplierShell<StoredAnswer>.Compare(LogIndex index) =>
-        Schedule(EventKind.DigestComputed, _random.Exponential(MeanDigestTime), new ComputedDigest(index, StateMachine.Digest));
+    void IApplierShell<StoredAnswer>.Compare(LogIndex index) => Schedule(
+        EventKind.DigestComputed, DigestTime ?? _random.Exponential(MeanDigestTime), new ComputedDigest(index, StateMachine.Digest));
 
     /// <summary>The client gets no answer, and gives up or retries.</summary>
     void IApplierShell<StoredAnswer>.Abandon(LogEntry entry, object request, string? haltedBecause)

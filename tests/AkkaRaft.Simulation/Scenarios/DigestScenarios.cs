@@ -18,6 +18,7 @@ internal static class DigestScenarios
         new("server-with-another-setting-stays-halted", OtherSettingStaysHalted),
         new("follower-with-another-setting-keeps-no-last-snapshot", OtherSettingKeepsNoLastSnapshot),
         new("crashed-server-takes-a-past-that-it-cannot-replay", CrashedServerTakesThePast),
+        new("stopping-leader-waits-until-a-slow-digest-is-checked", SuccessorNeverWaitsAtSlowDigest),
     ];
 
     private static void AllAtOnceKeepsThePast(Script script)
@@ -143,6 +144,26 @@ internal static class DigestScenarios
         stage.RunFor(2 * Bound);
         RequireAllServe(stage);
         stage.Check(stage.World.Statistics.StatesReplaced == 1, "it has taken the leader's state");
+    }
+
+    /// <summary>The leader has its digest just within the three seconds that it waits for one. Its followers need longer.</summary>
+    private static void SuccessorNeverWaitsAtSlowDigest(Script script)
+    {
+        var stage = LoadedStage(script);
+        var leader = stage.AwaitLeader();
+        foreach (var server in stage.Servers)
+        {
+            server.DigestTime = (server == leader ? 2800 : 3800) * Duration.Millisecond;
+        }
+
+        leader.BeginStop(restartAfter: 0);
+        stage.Await(() => stage.Others(leader).Any(server => server.IsLeader), Bound, "there is a successor");
+
+        var successor = stage.AwaitLeader().Core!;
+        var inherited = successor.LastLogIndex;
+        stage.Await(() => successor.LastApplied >= inherited, stage.ElectionTimeout, "the successor has applied its log");
+        stage.RunFor(Bound);
+        RequireAllServe(stage);
     }
 
     /// <summary>Starts a cluster under load. From then on, each answer must come from a state that continues all earlier ones.</summary>
