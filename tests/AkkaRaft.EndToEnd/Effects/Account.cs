@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json.Serialization;
 
 namespace AkkaRaft.EndToEnd.Effects;
@@ -17,12 +18,21 @@ public sealed record GetTotal : AccountQuery, IReturns<int>;
 /// <param name="currency">A second currency that it knows. Any other throws.</param>
 public sealed class Account(int fee, string currency) : StateMachine<int, AccountCommand, AccountQuery>(0)
 {
+    /// <summary>A host that knows this currency dies while it applies a payment in it.</summary>
+    public const string FatalCurrency = "XXX";
+
     public override (int, object?) Apply(int state, AccountCommand command)
     {
         var payment = (PayIn)command;
         if (payment.Currency != "EUR" && payment.Currency != currency)
         {
             throw new KeyNotFoundException($"There is no rate for {payment.Currency}.");
+        }
+
+        if (payment.Currency == FatalCurrency)
+        {
+            using var host = Process.GetCurrentProcess();
+            host.Kill();
         }
 
         var total = state + payment.Amount - fee;

@@ -137,6 +137,27 @@ public sealed class ChangedRuleTests : IAsyncLifetime, IDisposable
         await AssertAllHaveAsync(1050);
     }
 
+    [Fact]
+    [RunsAdvice("StateMachineFailure: skip")]
+    public async Task A_command_of_a_leader_that_is_gone_for_good_halts_the_others_until_an_operator_follows_the_advice()
+    {
+        Array.ForEach(All, node => Start(node, currency: node == 0 ? Account.FatalCurrency : "none"));
+        await Client.ProposeAsync(new PayIn(50));
+        await UntilAsync(0, status => status.Leader is not null);
+        await Client.TransferLeadershipAsync(new ServerId("node0"));
+
+        await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Client.ProposeAsync(new PayIn(1000, Account.FatalCurrency)));
+        await UntilAsync(1, status => status.StateMachineFailure is not null);
+        await Client.RemoveMemberAsync(new ServerId("node0"));
+        var halted = await UntilAsync(1, status => status.StateMachineFailure is { Members: 2, Servers.Count: 2 });
+        Assert.Contains(" --all", Advice.In($"{halted.StateMachineFailure}", "skip"));
+        await Advice.FollowAsync($"{halted.StateMachineFailure}", "skip");
+
+        await UntilAsync(1, status => status.StateMachineFailure is null);
+        await UntilAsync(2, status => status.StateMachineFailure is null);
+        Assert.Equal(150, await Client.ProposeAsync(new PayIn(100)));
+    }
+
     private async Task StartAndPayAsync()
     {
         Array.ForEach(All, node => Start(node));
