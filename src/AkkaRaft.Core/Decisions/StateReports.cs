@@ -31,8 +31,10 @@ internal sealed class StateReports(ServerState state)
             return To(member, wantsReply: false);
         }
 
-        // A restored server changes its history as it forms the cluster, and the new one reuses indexes.
-        var isValid = _received.TryGetValue(member, out var latest) && latest.Round >= since && latest.Report.History == state.History.Id;
+        // A restored server changes its history as it forms the cluster, and the new one reuses indexes. A member that has lost its disk
+        // sends no report until it has a log again.
+        var isValid = _received.TryGetValue(member, out var latest) && latest.Round >= since && latest.Report.History == state.History.Id
+            && latest.Incarnation == state.IncarnationOf(member);
         return isValid ? latest!.Report : null;
     }
 
@@ -95,7 +97,7 @@ internal sealed class StateReports(ServerState state)
             }
         }
 
-        _received[report.From] = new ReceivedReport(report, Round);
+        _received[report.From] = new ReceivedReport(report, Round, state.IncarnationOf(report.From));
         NoteDivergedMembers();
         if (report.WantsReply)
         {
@@ -108,5 +110,5 @@ internal sealed class StateReports(ServerState state)
 
     private void NoteDivergedMembers() => HasDivergedMember = Recent.Any(report => report.Divergence is not null);
 
-    private sealed record ReceivedReport(StateReport Report, long Round);
+    private sealed record ReceivedReport(StateReport Report, long Round, long Incarnation);
 }

@@ -45,7 +45,7 @@ internal sealed class HealthMonitor(ServerState state)
     {
         get
         {
-            if (OnlyAwaitsFormerLeader)
+            if (OnlyAwaitsFormerLeader || HasHaltedAfterLeader)
             {
                 return HealthLevel.Degraded;
             }
@@ -127,8 +127,14 @@ internal sealed class HealthMonitor(ServerState state)
     /// Whether the state machine has halted only because a former leader is away. Its state is right, and an operator's skip needs a leader
     /// at that entry. So it does better than a leader that has halted for a fault of its own.
     /// </summary>
-    private bool OnlyAwaitsFormerLeader => state.Failures is { Halt.Reason: HaltReason.LeaderUnheard, IsKnownSuccess: false }
-        && (Reasons & ~UnhealthyReasons.ApplyLagging) == UnhealthyReasons.StateMachineHalted;
+    private bool OnlyAwaitsFormerLeader =>
+        state.Failures is { Halt.Reason: HaltReason.LeaderUnheard, IsKnownSuccess: false } && IsOnlyHalted;
+
+    /// <summary>Whether the leader has failed at an earlier entry than this server. No operator could skip the later one there.</summary>
+    private bool HasHaltedAfterLeader => state.Failures.Current is { } failure && IsOnlyHalted && state.Term.Leader is { } leader
+        && state.Reports.Of(leader) is { FailedAt.Value: > 0 } report && report.FailedAt < failure.Index;
+
+    private bool IsOnlyHalted => (Reasons & ~UnhealthyReasons.ApplyLagging) == UnhealthyReasons.StateMachineHalted;
 
     /// <summary>Whether a follower would do better than this server, which is an unhealthy leader.</summary>
     public bool IsWorseThan(HealthLevel follower)

@@ -382,6 +382,36 @@ public class FailedCommandTests
         Assert.Single(FollowForASecond(scene, applied: 4).OfType<RetryEntry>());
     }
 
+    [Theory]
+    [InlineData(1, RaftRole.Candidate)]
+    [InlineData(2, RaftRole.Follower)]
+    [InlineData(0, RaftRole.Follower)]
+    public void A_halted_follower_takes_over_only_from_a_leader_that_has_failed_earlier(long leaderFailedAt, RaftRole role)
+    {
+        var scene = FailedLeader();
+        FollowForASecond(scene, applied: 4);
+        Send(scene, Held(S2) with { LastApplied = I(0), FailedAt = I(leaderFailedAt) });
+
+        scene.Receive(new TimeoutNow(S2, S1, T(4)));
+
+        Assert.Equal(role, scene.Server.Role);
+    }
+
+    [Fact]
+    public void A_halt_no_longer_names_a_member_that_has_applied_the_entry_once_it_has_lost_its_disk()
+    {
+        var scene = FailedLeader();
+        FollowForASecond(scene, applied: 4);
+        Send(scene, PastTheEntry(S3));
+        Assert.Equal([S3], scene.Server.Halt!.AppliedBy);
+
+        var readmitted = new ClusterConfiguration([S1, S2], [], [S3], [], [S3], [KeyValuePair.Create(S3, 7L)]);
+        scene.Receive(scene.Append(S2, 4, 3, [new LogEntry(I(5), T(4), new ConfigurationChange(readmitted))], commit: 4, term: 4));
+        Send(scene, Failed(S2));
+
+        Assert.Empty(scene.Server.Halt!.AppliedBy);
+    }
+
     [Fact]
     public void A_halted_follower_sends_its_clients_to_the_members_that_have_applied_the_entry()
     {
