@@ -148,7 +148,7 @@ internal sealed class FailedEntry(ServerState state)
         }
     }
 
-    /// <summary>Retries a known success with exponential backoff, so that a transient fault heals. A digest would only differ again.</summary>
+    /// <summary>Retries a known success with exponential backoff, so that a transient fault heals. A digest would differ again.</summary>
     private void RetryIfDue()
     {
         // After a success, the state machine continues with all that it has. A former leader may have promised not to try some of that.

@@ -185,11 +185,13 @@ public sealed class ChangedRuleTests : IAsyncLifetime, IDisposable
 
     private Task<RaftStatus> UntilAsync(int node, Func<RaftStatus, bool> condition) => Eventually.GetAsync(
         $"the expected status of node{node}",
-        async () => await StatusReport.AskAsync(Client, _contacts[node]) is { DownReason: null } status && condition(status) ? status : null,
+        async () =>
+            await StatusReport.AskAsync(Client, _contacts[node]) is { DownReason: null } status && condition(status) ? status : null,
         Timeout);
 
     private void Start(int node, int fee = 0, string currency = "none") => _hosts[node] = new RunningProgram(
-        _folder.Path, ["dotnet", typeof(Account).Assembly.Location, AccountHostCommand.Name, $"{node}", $"{_firstPort}", $"{fee}", currency]);
+        _folder.Path,
+        ["dotnet", typeof(Account).Assembly.Location, AccountHostCommand.Name, $"{node}", $"{_firstPort}", $"{fee}", currency]);
 
     private async Task StopAsync(int node)
     {

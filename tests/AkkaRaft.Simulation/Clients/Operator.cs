@@ -91,14 +91,16 @@ internal sealed class Operator(World world, SimulationRandom random)
     {
         // A member that has formed a second cluster never answers this one either.
         var seconds = world.Servers.Where(server => server.History.IsSecond && server.History != leader.History);
-        var gone = _gone?.Concat(seconds).Where(server => leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
-        if (gone.Count == 0 || gone.Contains(leader))
+
+        // The administrator may have added a server again that was gone, and it may lead.
+        var gone = _gone?.Concat(seconds).Where(server => server != leader && leader.Log.Configuration.IsMember(server.Id)).ToList() ?? [];
+        if (gone.Count == 0)
         {
             world.Developer.Propose(leader, new SkipEntry(halt.Failure.Index) { Covers = all ? halt.Failure.Kind : null });
             return;
         }
 
-        foreach (var server in _gone!)
+        foreach (var server in _gone!.Where(server => server != leader))
         {
             server.Stop("it is removed", restartAfter: -1);
             server.RestartAfter(-1);
