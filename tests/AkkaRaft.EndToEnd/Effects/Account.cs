@@ -19,7 +19,7 @@ public sealed record GetTotal : AccountQuery, IReturns<int>;
 public sealed class Account(int fee, string currency) : StateMachine<int, AccountCommand, AccountQuery>(0)
 {
     /// <summary>A host that knows this currency dies while it applies a payment in it.</summary>
-    public const string FatalCurrency = "XXX";
+    public const string FatalCurrency = "XTS";
 
     public override (int, object?) Apply(int state, AccountCommand command)
     {
