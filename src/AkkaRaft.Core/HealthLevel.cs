@@ -9,8 +9,8 @@ public enum HealthLevel
     Healthy,
 
     /// <summary>
-    /// The follower may lead, but its journal or its state machine is slow, or was a moment ago, or waits for a former leader, or has
-    /// halted later than the leader's, or its host is about to stop. It does not relieve a slow leader, and its priority does not count.
+    /// The follower may lead, but it does not relieve a slow leader, and its priority does not count. Its journal or its state machine is
+    /// slow, or was a moment ago; it waits for a former leader; it has halted at a later entry than its leader; or its host is stopping.
     /// </summary>
     Degraded,
 

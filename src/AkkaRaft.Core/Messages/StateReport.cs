@@ -16,7 +16,7 @@ internal sealed record StateReport(
     /// <summary>The sender's commit index.</summary>
     public LogIndex CommitIndex { get; init; }
 
-    /// <summary>The index of the sender's latest configuration, or of the snapshot that it has it from.</summary>
+    /// <summary>The index of the sender's latest configuration, or of the snapshot that covers it.</summary>
     public LogIndex ConfigurationIndex { get; init; }
 
     /// <summary>The sender's term.</summary>
