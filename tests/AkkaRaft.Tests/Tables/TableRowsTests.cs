@@ -133,6 +133,17 @@ public sealed class TableRowsTests : IDisposable
     }
 
     [Fact]
+    public void Find_tells_a_missing_row_from_a_zero()
+    {
+        var rows = Open<long, decimal>();
+        rows.Set(1, 0);
+
+        Assert.Equal(0, rows.Find(1));
+        Assert.Null(rows.Find(2));
+        Assert.Equal(0, rows.Get(2));
+    }
+
+    [Fact]
     public void Changing_an_array_does_not_change_its_row()
     {
         var rows = Open<int, byte[]>();
