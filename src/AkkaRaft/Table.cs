@@ -8,8 +8,10 @@ namespace AkkaRaft;
 /// <see cref="IStateMachineContext.Open"/>. The rows are in memory, unless the server calls <c>UseStateOnDisk</c>.
 /// </summary>
 /// <typeparam name="TKey">
-/// A string, an integer, a <see cref="Guid"/>, or a tuple of these. Strings are sorted by Unicode code point, and tuples item by item. A
-/// key may have 4 KiB. The type of an integer can be widened later; any other change needs a new table.
+/// A string, an integer, an enum, a <see cref="bool"/>, a <see cref="Guid"/>, a <see cref="DateOnly"/>, a <see cref="TimeOnly"/>, a
+/// <see cref="TimeSpan"/>, a <see cref="DateTimeOffset"/> in UTC, or a tuple, a record struct or a sealed record of these. Strings are
+/// sorted by Unicode code point, enums by number, and tuples and records item by item. A key may have 4 KiB. Later, an integer can become
+/// wider or an enum, and parts can become a record. Any other change needs a new table.
 /// </typeparam>
 /// <typeparam name="TValue">
 /// A type that survives a JSON round trip, like a state. A <c>byte[]</c> is stored as it is. A value may have 4 MiB and 64 levels.

@@ -16,6 +16,10 @@ internal readonly record struct RowRange(byte[] Low, byte[] High, bool IsBackwar
     /// <summary>The part that begins with a key.</summary>
     public RowRange From(byte[] key) => IsBackward ? this with { High = Successor(key) } : this with { Low = key };
 
+    /// <summary>The part that is also in another range.</summary>
+    public RowRange Within(RowRange other) =>
+        new(Compare(Low, other.Low) > 0 ? Low : other.Low, Compare(High, other.High) < 0 ? High : other.High, IsBackward);
+
     /// <summary>The part that is visited after a key.</summary>
     public RowRange After(byte[] key) => IsBackward ? this with { High = key } : this with { Low = Successor(key) };
 

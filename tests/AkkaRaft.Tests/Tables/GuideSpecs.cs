@@ -20,6 +20,24 @@ public sealed class HallSpec() : RaftTestKit(stateMachine: () => new Hall())
     }
 }
 
+public sealed class BillingSpec() : RaftTestKit(stateMachine: () => new Billing(), snapshots: true)
+{
+    [Fact]
+    public async Task A_tenant_is_billed_for_its_own_days()
+    {
+        var raft = CreateClient();
+        var tenant = new TenantId(Guid.NewGuid());
+        var day = new DateOnly(2030, 1, 31);
+        await Await(raft.ProposeAsync(new Charge(tenant, day, 1)));
+        await Await(raft.ProposeAsync(new Charge(tenant, day, 2)));
+        await Await(raft.ProposeAsync(new Charge(tenant, day.AddDays(1), 4)));
+        await Await(raft.ProposeAsync(new Charge(new TenantId(Guid.NewGuid()), day, 8)));
+
+        Assert.Equal(7, await Await(raft.QueryAsync(new Recent(tenant, Days: 30))));
+        Assert.Equal(4, await Await(raft.QueryAsync(new Recent(tenant, Days: 1))));
+    }
+}
+
 public sealed class ScoresSpec() : RaftTestKit(stateMachine: () => new ScoresInState(), snapshots: true)
 {
     [Fact]
@@ -72,8 +90,37 @@ public sealed class Hall() : StateMachine<int, HallCommand, HallQuery>(0)
     public override object? Query(int booked, HallQuery query)
     {
         var (show, first) = (Guests)query;
-        return Open(Seats).Range(from: (show, first), to: (show, int.MaxValue), limit: 100)
+        return Open(Seats).RangeOf(show, from: (show, first), limit: 100)
             .ToDictionary(row => row.Key.Seat, row => row.Value.Guest);
+    }
+}
+
+public readonly record struct TenantId(Guid Value);
+
+[JsonDerivedType(typeof(Charge), "charge")]
+public abstract record BillingCommand;
+public sealed record Charge(TenantId Tenant, DateOnly Day, decimal Amount) : BillingCommand;
+
+[JsonDerivedType(typeof(Recent), "recent")]
+public abstract record BillingQuery;
+public sealed record Recent(TenantId Tenant, int Days) : BillingQuery, IReturns<decimal>;
+
+public sealed class Billing() : StateMachine<int, BillingCommand, BillingQuery>(0)
+{
+    private static readonly Table<(TenantId Tenant, DateOnly Day), decimal> Totals = new("totals");
+
+    public override (int State, object? Result) Apply(int rows, BillingCommand command)
+    {
+        var (tenant, day, amount) = (Charge)command;
+        decimal? total = Open(Totals).Find((tenant, day));
+        Open(Totals).Set((tenant, day), (total ?? 0) + amount);
+        return (total is null ? rows + 1 : rows, null);
+    }
+
+    public override object? Query(int rows, BillingQuery query)
+    {
+        var (tenant, days) = (Recent)query;
+        return Open(Totals).RangeOf(tenant, limit: days, backward: true).Sum(row => row.Value);
     }
 }
 

@@ -68,6 +68,81 @@ public abstract class RowStoreContract
     }
 
     [Fact]
+    public void A_prefix_selects_the_rows_that_a_filter_selects()
+    {
+        var random = new Random(1);
+        string[] texts = ["", "\0", "a", "a\0", "a\0b", "a\u0001", "ab", "a\uffff", "a\U0010ffff", "b"];
+        long[] numbers = [long.MinValue, -1, 0, 255, long.MaxValue];
+        var sorted = (from first in texts from number in numbers from last in texts select (First: first, Number: number, Last: last))
+            .ToList();
+        var stored = Enumerable.Range(0, sorted.Count).Where(_ => random.Next(3) > 0).ToList();
+        using var tables = new TableState(CreateStore());
+        var rows = new TableRows<(string, long, string), int>(new("places"), tables);
+        using (var write = tables.Begin(TableAccess.Command))
+        {
+            stored.ForEach(place => rows.Set(sorted[place], place));
+            write.Complete();
+        }
+
+        using var read = tables.Begin(TableAccess.Read);
+        for (var step = 0; step < 300; step++)
+        {
+            var chosen = random.Next(sorted.Count);
+            var (first, number, last) = sorted[chosen];
+
+            // Near the chosen key, a page can begin before, in and after the rows of the prefix.
+            var start = Math.Clamp(chosen + random.Next(-60, 60), 0, sorted.Count - 1);
+            var backward = random.Next(2) == 0;
+            var limit = random.GetItems([1, 3, 1000], 1)[0];
+
+            Check(key => key.First == first, rows.RangeOf(first, limit, backward), rows.RangeOf(first, sorted[start], limit, backward));
+            Check(
+                key => key.First == first && key.Number == number,
+                rows.RangeOf((first, number), limit, backward),
+                rows.RangeOf((first, number), sorted[start], limit, backward));
+            Check(
+                key => key.First.StartsWith(first, StringComparison.Ordinal),
+                rows.RangeStartingWith(first, limit, backward),
+                rows.RangeStartingWith(first, sorted[start], limit, backward));
+            Check(
+                key => key.First == first && key.Number == number && key.Last.StartsWith(last, StringComparison.Ordinal),
+                rows.RangeStartingWith((first, number, last), limit, backward),
+                rows.RangeStartingWith((first, number, last), sorted[start], limit, backward));
+
+            void Check(
+                Func<(string First, long Number, string Last), bool> filter,
+                IEnumerable<KeyValuePair<(string, long, string), int>> all,
+                IEnumerable<KeyValuePair<(string, long, string), int>> page)
+            {
+                var expected = stored.Where(place => filter(sorted[place])).OrderBy(place => backward ? -place : place).ToList();
+                Assert.Equal(expected.Take(limit), all.Select(row => row.Value));
+                var expectedPage = expected.Where(place => backward ? place <= start : place >= start);
+                Assert.Equal(expectedPage.Take(limit), page.Select(row => row.Value));
+            }
+        }
+    }
+
+    [Fact]
+    public void Keys_with_ids_and_times_come_back_from_the_store_in_their_order()
+    {
+        var tenant = new TenantId(Guid.NewGuid());
+        var sorted = Enumerable.Range(0, 50).Select(day => (tenant, DayOfWeek.Friday, DateTimeOffset.UnixEpoch.AddDays(day))).ToList();
+        using var tables = new TableState(CreateStore());
+        var rows = new TableRows<(TenantId, DayOfWeek, DateTimeOffset), int>(new("visits"), tables);
+        using (var write = tables.Begin(TableAccess.Command))
+        {
+            sorted.Shuffle().ToList().ForEach(key => rows.Set(key, 0));
+            rows.Set((tenant, DayOfWeek.Saturday, DateTimeOffset.MinValue), 0);
+            write.Complete();
+        }
+
+        using var read = tables.Begin(TableAccess.Read);
+
+        Assert.Equal(sorted, rows.RangeOf((tenant, DayOfWeek.Friday), limit: 100).Select(row => row.Key));
+        Assert.Equal(0, rows.Find(sorted[7]));
+    }
+
+    [Fact]
     public void A_view_keeps_its_rows_while_the_store_changes_and_after_it_is_closed()
     {
         var store = CreateStore();

@@ -58,8 +58,7 @@ public sealed class TableDeterminismTests
     {
         var failure = Assert.Throws<ArgumentException>(() => new Misdeclared());
 
-        Assert.Equal(
-            "Double cannot be the key of the table 'prices'. Use a string, an integer, a Guid, or a tuple of these.", failure.Message);
+        Assert.StartsWith("Double cannot be the key of the table 'prices'. Double is not a string, an integer,", failure.Message);
     }
 
     [Fact]
