@@ -19,7 +19,7 @@ internal sealed class EventTables(IStateMachineContext context, string space)
     private readonly TableRows<(string Namespace, string Id), long> _unswept = context.Open(UnsweptTable);
     private readonly StreamIndex _streams = new(context, space);
 
-    public bool IsEmpty => !_ids.Range((space, ""), limit: 1).Any(row => row.Key.Namespace == space);
+    public bool IsEmpty => !_ids.RangeOf(space, limit: 1).Any();
 
     /// <summary>
     /// Removes the rows of some deleted events. It goes round the ids of all namespaces, so that busy ones cannot starve the rest.
@@ -95,12 +95,12 @@ internal sealed class EventTables(IStateMachineContext context, string space)
     public void Clear(SweepBudget budget)
     {
         _streams.Clear(budget);
-        foreach (var (key, _) in budget.Take(_events.Range((space, "", 0), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        foreach (var (key, _) in budget.Take(_events.RangeOf(space, int.MaxValue)))
         {
             _events.Remove(key);
         }
 
-        foreach (var (key, _) in budget.Take(_ids.Range((space, ""), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        foreach (var (key, _) in budget.Take(_ids.RangeOf(space, int.MaxValue)))
         {
             _ids.Remove(key);
         }

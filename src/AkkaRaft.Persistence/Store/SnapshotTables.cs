@@ -21,7 +21,7 @@ internal sealed class SnapshotTables(IStateMachineContext context, string space)
     private readonly TableRows<(string Upload, int Part), byte[]> _parts = context.Open(PartTable);
     private readonly TableRows<string, byte[]> _unswept = context.Open(UnsweptTable);
 
-    public bool IsEmpty => !_snapshots.Range((space, "", 0), limit: 1).Any(row => row.Key.Namespace == space);
+    public bool IsEmpty => !_snapshots.RangeOf(space, limit: 1).Any();
 
     /// <summary>Returns the number of an id's newest snapshot, or 0.</summary>
     public long NewestOf(string id) => NewestFirst(id, min: 0, max: long.MaxValue, limit: 1).FirstOrDefault()?.SequenceNr ?? 0;
@@ -85,7 +85,7 @@ internal sealed class SnapshotTables(IStateMachineContext context, string space)
     /// <summary>Deletes the snapshots of an interrupted import until there are none, or the budget is spent.</summary>
     public void Clear(SweepBudget budget)
     {
-        foreach (var (key, row) in budget.Take(_snapshots.Range((space, "", 0), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        foreach (var (key, row) in budget.Take(_snapshots.RangeOf(space, int.MaxValue)))
         {
             _snapshots.Remove(key);
             Discard(Proto.Snapshot.Parser.ParseFrom(row).Upload);
@@ -100,7 +100,7 @@ internal sealed class SnapshotTables(IStateMachineContext context, string space)
     {
         foreach (var (upload, _) in _unswept.Range(int.MaxValue))
         {
-            foreach (var (key, data) in _parts.Range((upload, 0), (upload, int.MaxValue), int.MaxValue))
+            foreach (var (key, data) in _parts.RangeOf(upload, int.MaxValue))
             {
                 if (!budget.Allows(data.Length))
                 {

@@ -68,7 +68,7 @@ internal sealed class StreamIndex(IStateMachineContext context, string space)
     /// <summary>Removes rows until the namespace has none, or the budget is spent.</summary>
     public void Clear(SweepBudget budget)
     {
-        foreach (var (key, _) in budget.Take(_rows.Range((space, "", 0), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        foreach (var (key, _) in budget.Take(_rows.RangeOf(space, int.MaxValue)))
         {
             _rows.Remove(key);
         }
@@ -76,7 +76,7 @@ internal sealed class StreamIndex(IStateMachineContext context, string space)
 
     /// <summary>Returns the entries after one offset, up to and including another.</summary>
     public IEnumerable<Proto.EventKey> Forward(string stream, long after, long until) => _rows
-        .Range((space, stream, after + 1), (space, stream, long.MaxValue), int.MaxValue)
+        .RangeOf((space, stream), from: (space, stream, after + 1), int.MaxValue)
         .SelectMany(row => EntriesOf(row.Value))
         .SkipWhile(entry => entry.Offset <= after)
         .TakeWhile(entry => entry.Offset <= until);
@@ -85,7 +85,7 @@ internal sealed class StreamIndex(IStateMachineContext context, string space)
     public IEnumerable<Proto.EventKey> Backward(string stream, long after, long until)
     {
         // The newest entry may be in the middle of a block.
-        var lastBlock = _rows.Range((space, stream, until), (space, stream, long.MaxValue), limit: 1);
+        var lastBlock = _rows.RangeOf((space, stream), from: (space, stream, until), limit: 1);
         return lastBlock
             .Concat(_rows.Range((space, stream, until - 1), (space, stream, after), int.MaxValue, backward: true))
             .SelectMany(row => EntriesOf(row.Value).Reverse())
