@@ -4,15 +4,14 @@ using AkkaRaft.Core;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.StateMachines;
-using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// Checks that a state machine is deterministic by replaying a server's commands on two instances. Before each command, the check restores
-/// the second instance from a snapshot of the first (if snapshots are supported) and reverses the order of its dictionaries. This reveals a
+/// Checks that a state machine is deterministic by replaying a server's steps on two instances. Before each step, the check restores the
+/// second instance from a snapshot of the first (if snapshots are supported) and reverses the order of its hash tables. This reveals a
 /// dependency on enumeration order. Comparing servers cannot reveal it, because servers in one process share hash codes.
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
@@ -41,68 +40,46 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         }
 
         _checkedSteps = _steps.Count;
-        var replayed = code();
-        var copy = code();
-        var shared = HashOrder.ObjectsOf(replayed);
-        var version = 1;
-
-        // An instance may keep an opened table in a field, so its tables must be the same object in each step.
-        using var tables = new TableState(new MemoryRows());
-        using var tablesOfCopy = new TableState(new MemoryRows()) { Reorder = HashOrder.ReverseOwn };
+        using var pair = new InstancePair(code, codec);
         foreach (var step in _steps)
         {
             switch (step)
             {
+                case OtherStep { ActivatedVersion: { } version } other:
+                    pair.UseVersion(version, other.Run, step.Answers);
+                    break;
                 case OtherStep other:
-                    ReplayContext.GiveTo(replayed, tables, step.Answers, codec);
-                    ReplayContext.GiveTo(copy, tablesOfCopy, step.Answers, codec);
-                    other.Run(replayed);
-                    other.Run(copy);
-                    version = other.ActivatedVersion ?? version;
+                    pair.Prepare(step.Answers);
+                    other.Run(pair.Replayed);
+                    other.Run(pair.Copy);
+                    RequireNone(pair.FindDifference(), pair, "Migrate, BeginHistory or Restore");
                     break;
                 case CommandStep command:
-                    if (replayed is ISnapshotStateMachine original)
-                    {
-                        copy = CopyOf(original, version);
-                    }
-
-                    HashOrder.Reverse(copy, shared);
-                    ApplyToBoth(command, replayed, tables, copy, tablesOfCopy);
+                    ApplyToBoth(command, pair);
                     break;
             }
         }
     }
 
-    private void ApplyToBoth(CommandStep step, IStateMachine replayed, TableState tables, IStateMachine copy, TableState tablesOfCopy)
+    private void ApplyToBoth(CommandStep step, InstancePair pair)
     {
-        var context = ReplayContext.GiveTo(replayed, tables, step.Answers, codec);
-        var contextOfCopy = ReplayContext.GiveTo(copy, tablesOfCopy, step.Answers, codec);
+        pair.Prepare(step.Answers);
         var command = step.Read();
-        var result = DigestOf(replayed.Apply(step.Index, command), command);
-        var resultOfCopy = DigestOf(copy.Apply(step.Index, step.Read()), command);
-        if (!Equals(result, resultOfCopy))
-        {
-            throw Different("result");
-        }
+        var commandOfCopy = pair.Reverse(step.Read(), twin: command);
+        var result = DigestOf(pair.Replayed.Apply(step.Index, command), command);
+        var resultOfCopy = DigestOf(pair.Copy.Apply(step.Index, commandOfCopy), command);
+        var difference = Equals(result, resultOfCopy) ? pair.FindDifference() : "result";
+        RequireNone(difference, pair, $"{EntityMessage.ContentOf(command).GetType().Name} at entry {step.Index}");
+    }
 
-        if (StateDigests.Of(replayed) != StateDigests.Of(copy))
+    private static void RequireNone(string? difference, InstancePair pair, string step)
+    {
+        if (difference is not null)
         {
-            throw Different("state");
+            throw new RaftTestException(
+                $"{NameOf(pair.Replayed)} is not deterministic: {step} led to a different {difference} when it was applied to a copy of the"
+                + $" same state. {StateDivergence.LikelyCauses}.");
         }
-
-        if (tables.Totals != tablesOfCopy.Totals)
-        {
-            throw Different("change of its tables");
-        }
-
-        if (!context.Requests.SequenceEqual(contextOfCopy.Requests))
-        {
-            throw Different("sequence of timers and events");
-        }
-
-        RaftTestException Different(string what) => new(
-            $"{NameOf(replayed)} is not deterministic: {EntityMessage.ContentOf(command).GetType().Name} at entry {step.Index} led to a"
-            + $" different {what} when it was applied to a copy of the same state. {StateDivergence.LikelyCauses}.");
     }
 
     private static string NameOf(IStateMachine machine) =>
@@ -114,18 +91,6 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         {
             _steps.Enqueue(step);
         }
-    }
-
-    private IStateMachine CopyOf(ISnapshotStateMachine original, int version)
-    {
-        using var capture = original.Capture();
-        using var snapshot = new MemoryStream();
-        capture.WriteTo(snapshot);
-        var copy = (ISnapshotStateMachine)code();
-        (copy as IVersionedStateMachine)?.UseVersion(version);
-        copy.Restore(new MemoryStream(snapshot.ToArray()));
-        (copy as IVersionedStateMachine)?.UseVersion(version);
-        return copy;
     }
 
     /// <summary>Returns a value that is equal for equal results, even if the result's own type has no value equality.</summary>
