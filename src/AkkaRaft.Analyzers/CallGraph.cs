@@ -12,6 +12,9 @@ internal sealed class CallGraph(Func<ISymbol, bool> isEntry, Func<IOperation, Di
     private readonly ConcurrentDictionary<ISymbol, Node> _nodes = new(SymbolEqualityComparer.Default);
     private readonly Node _entries = new();
 
+    /// <summary>Decides at the end of the compilation whether a warning is reported. Null if all warnings are certain.</summary>
+    public Func<Diagnostic, bool>? Confirms { get; set; }
+
     public void Add(OperationAnalysisContext context)
     {
         var owner = context.ContainingSymbol;
@@ -32,7 +35,7 @@ internal sealed class CallGraph(Func<ISymbol, bool> isEntry, Func<IOperation, Di
         }
 
         // Report entry points immediately, so that editors show the warning. Warnings found via the call graph need a build.
-        if (node == _entries)
+        if (node == _entries && Confirms is null)
         {
             context.ReportDiagnostic(warning);
         }
@@ -49,7 +52,7 @@ internal sealed class CallGraph(Func<ISymbol, bool> isEntry, Func<IOperation, Di
         while (pending.Count > 0)
         {
             var node = pending.Pop();
-            foreach (var warning in node.Warnings)
+            foreach (var warning in node.Warnings.Where(warning => Confirms?.Invoke(warning) != false))
             {
                 context.ReportDiagnostic(warning);
             }
@@ -68,11 +71,12 @@ internal sealed class CallGraph(Func<ISymbol, bool> isEntry, Func<IOperation, Di
     /// <remarks>An instance initializer runs when the object is created, so it counts as code of its type, not of its member.</remarks>
     private static ISymbol RunnerOf(ISymbol owner) => owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner;
 
-    /// <summary>Returns a symbol's node. Accessors map to their property, and overrides map to their base method.</summary>
+    /// <summary>Returns a symbol's node. Accessors map to their property, and overrides map to their base member.</summary>
     private Node NodeOf(ISymbol symbol) => symbol switch
     {
         IMethodSymbol { AssociatedSymbol: { } property } => NodeOf(property),
         IMethodSymbol { OverriddenMethod: { DeclaringSyntaxReferences.Length: > 0 } overridden } => NodeOf(overridden),
+        IPropertySymbol { OverriddenProperty: { DeclaringSyntaxReferences.Length: > 0 } overridden } => NodeOf(overridden),
         _ => _nodes.GetOrAdd(symbol.OriginalDefinition, _ => new Node()),
     };
 

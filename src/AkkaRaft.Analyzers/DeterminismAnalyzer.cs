@@ -40,8 +40,12 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             : Diagnostic.Create(hazard, keyword.GetLocation(), keyword.Text);
     }
 
-    private static string NameOf(ISymbol member) =>
-        member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType?.Name}.{member.Name}";
+    private static string NameOf(ISymbol member) => member.Name switch
+    {
+        ".ctor" => member.ContainingType.Name,
+        "op_Implicit" => $"({member.ContainingType.Name})",
+        _ => $"{member.ContainingType?.Name}.{member.Name}",
+    };
 
     /// <summary>Whether the analysis starts at this member. Query, Accepts and Capture are exempt: they change no state.</summary>
     private static bool IsEntry(ISymbol member, INamedTypeSymbol stateMachine) =>

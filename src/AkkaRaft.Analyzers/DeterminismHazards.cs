@@ -15,20 +15,23 @@ internal static class DeterminismHazards
         InputOutput = Hazard(4, "does I/O or reads the environment", "Do that in the client, and put the data into the command"),
         Concurrency = Hazard(5, "depends on the timing of threads", "Apply each command synchronously, and use Timers for later work"),
         Culture = Hazard(6, "depends on the server's culture", "Use StringComparer.Ordinal, or the ordinal or invariant method"),
-        HashOrder = Hazard(7, "depends on hash codes or the order of a hash table", "Sort by key first, or use a sorted collection");
+        HashOrder = Hazard(7, "depends on hash codes or the order of a hash table", "Sort by key first, or use a sorted collection"),
+        Zone = Hazard(15, "depends on the server's time zone", "State the zone with an offset, DateTimeKind.Utc or DateTimeStyles");
 
-    public static ImmutableArray<DiagnosticDescriptor> All => [Clock, Random, NewGuid, InputOutput, Concurrency, Culture, HashOrder];
+    public static ImmutableArray<DiagnosticDescriptor> All =>
+        [Clock, Random, NewGuid, InputOutput, Concurrency, Culture, HashOrder, Zone];
 
     public static ImmutableArray<OperationKind> Operations =>
     [
         OperationKind.Invocation, OperationKind.ObjectCreation, OperationKind.PropertyReference, OperationKind.FieldReference,
-        OperationKind.MethodReference, OperationKind.Await, OperationKind.Loop, OperationKind.Spread,
+        OperationKind.MethodReference, OperationKind.Await, OperationKind.Loop, OperationKind.Spread, OperationKind.Conversion,
     ];
 
     public static ISymbol? MemberOf(IOperation operation) => operation switch
     {
         IInvocationOperation call => call.TargetMethod,
         IObjectCreationOperation creation => creation.Constructor,
+        IConversionOperation conversion => conversion.OperatorMethod,
         IMemberReferenceOperation { Parent: not INameOfOperation } reference => reference.Member,
         _ => null,
     };
@@ -45,6 +48,7 @@ internal static class DeterminismHazards
     {
         ("DateTime" or "DateTimeOffset", "Now" or "UtcNow" or "Today" or "ToLocalTime" or "LocalDateTime") or ("TimeZoneInfo", "Local")
             or ("Stopwatch", _) or ("TimeProvider", not "System") or ("Environment", "TickCount" or "TickCount64") => Clock,
+        _ when LocalTimeZone.IsUsedBy(use, member) => Zone,
         ("Random", "Shared") or ("RandomNumberGenerator", _) or ("Path", "GetRandomFileName") or ("Enumerable", "Shuffle") => Random,
         ("Random", ".ctor") when member is IMethodSymbol { Parameters.Length: 0 } => Random,
         ("Guid", "NewGuid" or "CreateVersion7") => NewGuid,
@@ -82,14 +86,22 @@ internal static class DeterminismHazards
         IConversionOperation conversion => IsUnordered(conversion.Operand),
         IPropertyReferenceOperation { Property.Name: "Keys" or "Values" } view when IsUnordered(view.Instance) => true,
         IInvocationOperation { TargetMethod.ContainingType.Name: "Enumerable", Type.Name: "IEnumerable" } => HasUnorderedArgument(source),
+
+        // A snapshot or a command fills these interfaces with hash tables. Only an initializer can show something else.
+        { Type.Name: "IImmutableSet" or "IImmutableDictionary" } => !StartsSorted(source),
         _ => (source?.Type?.ContainingType ?? source?.Type)?.Name is "Dictionary" or "HashSet" or "ImmutableDictionary"
             or "ImmutableHashSet" or "ConcurrentDictionary" or "FrozenDictionary" or "FrozenSet" or "Hashtable",
     };
 
+    private static bool StartsSorted(IOperation source) =>
+        Origins.InitializerOf(source) is { } initial && Origins.Unconverted(initial).Type?.Name.Contains("Sorted") == true;
+
     private static bool HasUnorderedArgument(IOperation call) =>
         call.ChildOperations.OfType<IArgumentOperation>().Any(argument => IsUnordered(argument.Value));
 
-    private static bool IsSetOrMap(ITypeSymbol? type) => type?.AllInterfaces.Any(each => each.Name is "ISet" or "IDictionary") == true;
+    private static bool IsSetOrMap(ITypeSymbol? type) =>
+        type?.Name is "IImmutableSet" or "IImmutableDictionary"
+        || type?.AllInterfaces.Any(each => each.Name is "ISet" or "IDictionary") == true;
 
     private static bool IsText(ITypeSymbol? type) =>
         type is { SpecialType: SpecialType.System_String }

@@ -30,6 +30,28 @@ public class AnalyzerTests
     [InlineData("RAFT007", "int[] all = [.. new Dictionary<int, int>().Values];")]
     [InlineData("RAFT007", "string.Join(text, new HashSet<string>());")]
     [InlineData("RAFT007", "text.GetHashCode();")]
+    [InlineData("RAFT007", "IImmutableSet<string> set = [text]; set.First();")]
+    [InlineData("RAFT007", "IImmutableDictionary<string, int> map = state; foreach (var key in map.Keys) { }")]
+    [InlineData("RAFT001", "Now.ToLocalTime();")]
+    [InlineData("RAFT001", "_ = new DateTimeOffset(Now.LocalDateTime);")]
+    [InlineData("RAFT001", "_ = TimeZoneInfo.Local;")]
+    [InlineData("RAFT015", "_ = new DateTimeOffset(new DateTime(Now.Year, Now.Month, 1));")]
+    [InlineData("RAFT015", "DateTimeOffset midnight = Now.Date;")]
+    [InlineData("RAFT015", "DateTimeOffset? due = Now.DateTime.AddDays(1);")]
+    [InlineData("RAFT015", "_ = Now > new DateTime(2030, 1, 1);")]
+    [InlineData("RAFT015", "var day = Now.UtcDateTime; day = Now.Date; _ = new DateTimeOffset(day);")]
+    [InlineData("RAFT015", "Now.DateTime.ToUniversalTime();")]
+    [InlineData("RAFT015", "Now.DateTime.ToFileTime();")]
+    [InlineData("RAFT015", "DateTime.SpecifyKind(Now.DateTime, DateTimeKind.Local);")]
+    [InlineData("RAFT015", "DateTime.FromFileTime(1);")]
+    [InlineData("RAFT015", "TimeZoneInfo.ConvertTimeToUtc(Now.DateTime);")]
+    [InlineData("RAFT015", "TimeZoneInfo.ConvertTime(Now.DateTime, TimeZoneInfo.Utc);")]
+    [InlineData("RAFT015", "Convert.ToDateTime(text);")]
+    [InlineData("RAFT015", "DateTimeOffset.Parse(text);")]
+    [InlineData("RAFT015", "DateTimeOffset.TryParse(text, null, DateTimeStyles.AdjustToUniversal, out _);")]
+    [InlineData("RAFT015", "DateTimeOffset.ParseExact(text, \"yyyy-MM-dd\", null);")]
+    [InlineData("RAFT015", "DateTime.Parse(text, CultureInfo.InvariantCulture);")]
+    [InlineData("RAFT015", "DateTime.Parse(text, null, DateTimeStyles.AssumeUniversal);")]
     public async Task Nondeterministic_code_gets_one_warning(string id, string code)
     {
         Assert.Equal([id], await WarningsAsync(code));
@@ -43,6 +65,13 @@ public class AnalyzerTests
     [InlineData("foreach (var key in new SortedDictionary<string, int>(StringComparer.Ordinal).Keys) { }")]
     [InlineData("new StreamReader(new MemoryStream()).ReadToEnd(); Console.WriteLine(text);")]
     [InlineData("Timers.StartSingleTimer(text, text, Now.AddDays(1) - Now); Publish(text);")]
+    [InlineData("IImmutableSet<int> set = ImmutableSortedSet.Create(1); set.First(); IImmutableSet<string> keys = [.. state.Keys];")]
+    [InlineData("_ = new DateTimeOffset(Now.Date, TimeSpan.Zero); Now.ToUniversalTime(); _ = Now.Date.Kind == DateTimeKind.Local;")]
+    [InlineData("_ = new DateTimeOffset(new DateTime(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc)); _ = Now > DateTime.UnixEpoch;")]
+    [InlineData("var day = Now.UtcDateTime.Date; DateTimeOffset next = day.AddDays(1) + TimeSpan.FromHours(1); day.ToUniversalTime();")]
+    [InlineData("DateTimeOffset due = DateTime.SpecifyKind(Now.Date, DateTimeKind.Utc); TimeZoneInfo.ConvertTime(Now, TimeZoneInfo.Utc);")]
+    [InlineData("DateTimeOffset.Parse(text, null, DateTimeStyles.AssumeUniversal); DateTimeOffset.ParseExact(text, \"HH zzz\", null);")]
+    [InlineData("DateTime.Parse(text, null, DateTimeStyles.AdjustToUniversal); DateTime.ParseExact(text, \"yyyy-MM-dd\", null);")]
     public async Task Deterministic_code_gets_none(string code) => Assert.Empty(await WarningsAsync(code));
 
     [Theory]
@@ -54,6 +83,15 @@ public class AnalyzerTests
     {
         Assert.Equal(["RAFT003"], await WarningsAsync(call, other));
         Assert.Empty(await WarningsAsync("", other));
+    }
+
+    [Fact]
+    public async Task A_field_is_in_UTC_if_its_initializer_says_so()
+    {
+        const string Fields = "class A { public static readonly DateTime Utc = DateTime.UnixEpoch, Loop = Loop.AddDays(1); }";
+
+        Assert.Empty(await WarningsAsync("_ = Now > A.Utc;", Fields));
+        Assert.Equal(["RAFT015"], await WarningsAsync("_ = Now > A.Loop;", Fields));
     }
 
     [Fact]
@@ -104,6 +142,7 @@ public class AnalyzerTests
     {
         var compilation = Compiler.Compile($$"""
             using System.Collections.Immutable;
+            using System.Globalization;
             using AkkaRaft;
             using State = System.Collections.Immutable.ImmutableDictionary<string, int>;
             class Machine() : StateMachine<State, string, string>(State.Empty)
