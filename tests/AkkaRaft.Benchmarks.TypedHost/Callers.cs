@@ -30,6 +30,16 @@ internal sealed class Callers(Func<Reserve, Task> propose)
         return RunAsync(callers, () => watch.Elapsed < duration ? Random.Shared.Next(records) : null);
     }
 
+    public Task<HostResult> LoadUntilAsync(int records, int callers, Task end) =>
+        RunAsync(callers, () => end.IsCompleted ? null : Random.Shared.Next(records));
+
+    /// <summary>Returns callers whose commands also have a list of records.</summary>
+    public Callers With(int guests)
+    {
+        List<Guest> party = [.. Enumerable.Range(0, guests).Select(id => new Guest(id, $"guest {id}", 12.50m, DateTime.UtcNow))];
+        return guests == 0 ? this : new Callers(reserve => propose(new ReserveForParty(reserve.Number, reserve.Holder, party)));
+    }
+
     public Task<HostResult> ReplaceAsync(int records, int callers, int commands) =>
         RunAsync(callers, () => Interlocked.Decrement(ref commands) >= 0 ? Random.Shared.Next(records) : null);
 

@@ -6,7 +6,8 @@ namespace AkkaRaft.Benchmarks.TypedHost;
 /// <param name="Callers">How many commands are in progress at once.</param>
 /// <param name="Seconds">How long a load runs.</param>
 /// <param name="Commands">How many seats are replaced.</param>
-internal sealed record HostOrder(OrderKind Kind, int Records = 0, int Callers = 0, double Seconds = 0, int Commands = 0);
+/// <param name="Guests">How many records each command of a load has in a list; 0 for a command without a list.</param>
+internal sealed record HostOrder(OrderKind Kind, int Records = 0, int Callers = 0, double Seconds = 0, int Commands = 0, int Guests = 0);
 
 internal enum OrderKind
 {
@@ -30,6 +31,9 @@ internal enum OrderKind
 
     /// <summary>Take a snapshot on this host.</summary>
     Snapshot,
+
+    /// <summary>Reserve random seats for as long as a snapshot on this host takes.</summary>
+    SnapshotUnderLoad,
 }
 
 internal sealed record HostResult

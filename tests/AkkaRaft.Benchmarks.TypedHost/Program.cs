@@ -42,10 +42,11 @@ await desk.ServeAsync(async order => order.Kind switch
 {
     OrderKind.FirstWrite => await callers.FirstWriteAsync(),
     OrderKind.Fill => await callers.FillAsync(order.Records, order.Callers),
-    OrderKind.Load => await callers.LoadAsync(order.Records, order.Callers, TimeSpan.FromSeconds(order.Seconds)),
+    OrderKind.Load => await callers.With(order.Guests).LoadAsync(order.Records, order.Callers, TimeSpan.FromSeconds(order.Seconds)),
     OrderKind.Replace => await callers.ReplaceAsync(order.Records, order.Callers, order.Commands),
     OrderKind.Count => new HostResult { Records = await client.QueryAsync(new CountSeats()) },
     OrderKind.Snapshot => await TakeSnapshotAsync(),
+    OrderKind.SnapshotUnderLoad => await SnapshotUnderLoadAsync(order),
     _ => await StatusAsync(),
 });
 await host.StopAsync();
@@ -61,6 +62,16 @@ async Task<HostResult> TakeSnapshotAsync()
 {
     await client.TakeSnapshotAsync($"akka.ssl.tcp://seats@{addresses[node - 1]}");
     return new HostResult();
+}
+
+async Task<HostResult> SnapshotUnderLoadAsync(HostOrder order)
+{
+    // Without a new entry, the last snapshot would do.
+    await callers.FirstWriteAsync();
+    var snapshot = TakeSnapshotAsync();
+    var load = await callers.LoadUntilAsync(order.Records, order.Callers, snapshot);
+    await snapshot;
+    return load;
 }
 
 async Task<HostResult> StatusAsync()

@@ -5,11 +5,16 @@ namespace AkkaRaft.Benchmarks.TypedHost;
 
 internal sealed record Seat(string Holder, long Version);
 
-[JsonDerivedType(typeof(Reserve), "reserve")]
+[JsonDerivedType(typeof(Reserve), "reserve"), JsonDerivedType(typeof(ReserveForParty), "party")]
 internal abstract record SeatCommand;
 
 /// <summary>Replaces one seat, and returns how often it has been reserved.</summary>
-internal sealed record Reserve(int Number, string Holder) : SeatCommand, IReturns<long>;
+internal record Reserve(int Number, string Holder) : SeatCommand, IReturns<long>;
+
+/// <summary>Does the same, and also carries a list. The state machines ignore that, so only its way to them is measured.</summary>
+internal sealed record ReserveForParty(int Number, string Holder, List<Guest> Party) : Reserve(Number, Holder);
+
+internal sealed record Guest(int Id, string Name, decimal Price, DateTime Booked);
 
 [JsonDerivedType(typeof(CountSeats), "count")]
 internal abstract record SeatQuery;

@@ -28,6 +28,7 @@ internal static class BenchmarkCommands
             WarmUpCommand.Create(),
             StateOnDiskCommand.Create(),
             GracefulStopCommand.Create(),
+            RoundTripsCommand.Create(),
             PersistenceCommand.Create(),
             RestartCommand.Create(),
             OverloadCommand.Create(),

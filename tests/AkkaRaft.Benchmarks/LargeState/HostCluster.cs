@@ -73,11 +73,11 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     public async Task FillAsync(CancellationToken cancellation) =>
         await AskAsync(await LeaderAsync(cancellation), new HostOrder(OrderKind.Fill, records, FillingCallers), cancellation);
 
-    public async Task<HostLoad> LoadAsync(int callers, double seconds, CancellationToken cancellation)
+    public async Task<HostLoad> LoadAsync(int callers, double seconds, CancellationToken cancellation, int guests = 0)
     {
         var leader = await LeaderAsync(cancellation);
         var cpuBefore = CpuSeconds();
-        var load = AskAsync(leader, new HostOrder(OrderKind.Load, records, callers, seconds), cancellation);
+        var load = AskAsync(leader, new HostOrder(OrderKind.Load, records, callers, seconds, Guests: guests), cancellation);
         List<double> memory = [];
         while (!load.IsCompleted)
         {
@@ -88,6 +88,10 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
         var result = await load;
         return new HostLoad(result, Statistics.Median(memory), 1e6 * (CpuSeconds() - cpuBefore) / result.Commands);
     }
+
+    /// <summary>Has the leader take a snapshot while one caller writes.</summary>
+    public async Task<HostResult> SnapshotAsync(CancellationToken cancellation) =>
+        await AskAsync(await LeaderAsync(cancellation), new HostOrder(OrderKind.SnapshotUnderLoad, records, Callers: 1), cancellation);
 
     /// <summary>Stops the leader gracefully while a follower's process writes. Then starts it again, without load.</summary>
     public async Task<LeaderRestart> RestartLeaderAsync(int callers, CancellationToken cancellation)
