@@ -35,6 +35,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         }
     }
 
+    public IStateMachine Inner => inner;
+
     public long BuildId => record.BuildId;
 
     public bool HasEntities => inner is IStateMachineWrapper { HasEntities: true };
@@ -73,11 +75,11 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     }
 
     public void BeginHistory(LogIndex index, HistoryStart history) =>
-        Run(machine => (machine as IHistoryStateMachine)?.BeginHistory(index, history));
+        RunChange(nameof(BeginHistory), machine => (machine as IHistoryStateMachine)?.BeginHistory(index, history));
 
     public void UseVersion(int version) => Run(machine => (machine as IVersionedStateMachine)?.UseVersion(version), version);
 
-    public void Migrate(int version) => Run(machine => (machine as IVersionedStateMachine)?.Migrate(version));
+    public void Migrate(int version) => RunChange(nameof(Migrate), machine => (machine as IVersionedStateMachine)?.Migrate(version));
 
     public int VersionFor(object command) => (inner as IVersionedStateMachine)?.VersionFor(command) ?? 1;
 
@@ -93,13 +95,13 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         if (check is not null)
         {
             check.Add(index, read, _context?.TakeAnswers());
-            record.StateProblem ??= SnapshotProblemAfter(index, EntityMessage.ContentOf(command));
+            record.StateProblem ??= SnapshotProblemAfter($"{EntityMessage.ContentOf(command).GetType().Name} at entry {index}");
         }
 
         return result;
     }
 
-    public Func<string?> BeginCheck() => (inner as ICheckedStateMachine)?.BeginCheck() ?? (() => null);
+    public ICheckedCapture? CaptureChecked() => (inner as ICheckedStateMachine)?.CaptureChecked();
 
     public Acceptance Accepts(object command) => inner.Accepts(command);
 
@@ -107,12 +109,30 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     private string ComputeDigest() => (check is null ? (inner as IStateDigest)?.Digest : StateDigests.Of(inner)) ?? "";
 
-    private string? SnapshotProblemAfter(LogIndex index, object command)
+    private string? SnapshotProblemAfter(string step)
     {
-        var findProblem = BeginCheck();
-        return findProblem() is { } problem
-            ? $"After {command.GetType().Name} at entry {index}, the state would not survive a snapshot: {problem}"
-            : null;
+        try
+        {
+            using var capture = CaptureChecked();
+            using var snapshot = new MemoryStream();
+            capture?.WriteTo(snapshot);
+            capture?.ReadBack(new MemoryStream(snapshot.ToArray()));
+            return null;
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // The user's constructors and converters can throw anything.
+            return $"After {step}, the state would not survive a snapshot: {cause.Message}";
+        }
+    }
+
+    private void RunChange(string name, Action<IStateMachine> step)
+    {
+        Run(step);
+        if (check is not null)
+        {
+            record.StateProblem ??= SnapshotProblemAfter(name);
+        }
     }
 
     private void Run(Action<IStateMachine> step, int? activeVersion = null)

@@ -22,9 +22,11 @@ internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, Ev
     /// </summary>
     public long BuildId { get; set; } = 1;
 
+    public bool ComparesStates { get; set; }
+
     public ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 
-    /// <summary>The first state that would not have come back from a snapshot as it was. It is kept across restarts.</summary>
+    /// <summary>The first state or result that would not have come back as it was. It is kept across restarts.</summary>
     public string? StateProblem { get; set; }
 
     /// <summary>The server's timers and events. Read it only while the server is idle.</summary>
@@ -63,7 +65,14 @@ internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, Ev
         return commands;
     }
 
-    void IStateMachineObserver.OnStarting(StateMachineFactory stateMachines) => StateMachines = stateMachines;
+    void IStateMachineObserver.OnStarting(StateMachineFactory stateMachines)
+    {
+        StateMachines = stateMachines;
+        if (ComparesStates)
+        {
+            stateMachines.Codec.OnResultRefused = change => StateProblem ??= $"A result was not delivered: {change}";
+        }
+    }
 
     void IStateMachineObserver.OnTimer(LogIndex index, string name, bool isRetry) => _lastTimer = new FiredTimer(index, name, isRetry);
 

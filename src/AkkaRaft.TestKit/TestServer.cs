@@ -74,6 +74,7 @@ internal sealed class TestServer
             Observer = Record,
         };
         var code = Record.Factory ?? stateMachine;
+        Record.ComparesStates = comparesStates;
         Raft = ConfiguredServer.CreateActor(_system, Create, new ServerSetup(settings) { Hooks = hooks, Mark = _mark }, Name);
 
         IStateMachine Create()

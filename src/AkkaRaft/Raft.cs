@@ -15,6 +15,7 @@ using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.Settings;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft;
@@ -146,7 +147,9 @@ public sealed class Raft
             return false;
         }
 
-        return await BackupRestore.RunAsync(system, empty, settings, Path.GetFullPath(backupFile)).ConfigureAwait(false);
+        var file = Path.GetFullPath(backupFile);
+        return await BackupRestore.RunAsync(system, empty, new StoredDefaults(empty).RequireOfSnapshot, settings, file)
+            .ConfigureAwait(false);
     }
 
     /// <summary>

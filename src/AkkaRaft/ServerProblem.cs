@@ -62,7 +62,7 @@ public enum ProblemKind
     /// <summary>The state cannot be compared with that of other members, or cannot be replaced with theirs.</summary>
     ComparisonFails,
 
-    /// <summary>The state would not come back from a snapshot as it is.</summary>
+    /// <summary>The state would not come back from a snapshot as it is, so no snapshot or backup is kept.</summary>
     StateNotRestorable,
 
     /// <summary>The last snapshot could not be taken, read back or stored, so the log keeps growing.</summary>

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Data;
 using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
 
@@ -33,12 +34,14 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     protected StateMachine(TState initial)
         : this()
     {
-        if (StateCheck.ProblemOf(initial, typeof(TState)) is { } problem)
+        try
         {
-            throw new SerializationException($"The initial state cannot be stored as JSON: {problem}");
+            _initial = StateJson.CopyExactly(initial, typeof(TState));
         }
-
-        _initial = VersionChain.Read(VersionChain.Write(initial, typeof(TState)), typeof(TState));
+        catch (UnrestorableStateException refusal)
+        {
+            throw new SerializationException($"The initial state cannot be stored as JSON: {refusal.Message}", refusal.InnerException);
+        }
     }
 
     /// <summary>
@@ -58,8 +61,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     public virtual string StateMachineName => GetType().Name;
 
     /// <summary>
-    /// Whether a server reads each snapshot and backup back before it keeps the file. That happens in the background, and needs memory for
-    /// a second state. Return false only if a second state does not fit.
+    /// Whether a server reads each snapshot and backup back, and compares it with the state, before it keeps the file. That happens in the
+    /// background, and needs memory for a second state. Return false only if a second state does not fit.
     /// </summary>
     public virtual bool VerifiesSnapshots => true;
 
@@ -197,7 +200,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     void ISnapshotStateMachine.Restore(Stream source) => Held.Restore(source);
 
-    Func<string?> ICheckedStateMachine.BeginCheck() => Held.BeginCheck();
+    ICheckedCapture ICheckedStateMachine.CaptureChecked() => Held.CaptureChecked();
 
     /// <summary>
     /// Creates the tables that the user's class declares, so that a mistake in one stops the start. .NET would wait for their first use,
@@ -221,6 +224,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
         public IStateMachineLogic? Previous => user.Previous;
 
         public int FirstVersion => user.FirstVersion;
+
+        public Type Class => user.GetType();
 
         public Type StateType => typeof(TState);
 

@@ -49,4 +49,6 @@ public sealed class Table<TKey, TValue> : IDeclaredTable
     internal ValueCodec Values { get; }
 
     KeyCodec IDeclaredTable.Keys => Keys;
+
+    Type IDeclaredTable.RowType => typeof(TValue);
 }

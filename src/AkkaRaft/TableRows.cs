@@ -54,7 +54,7 @@ public sealed class TableRows<TKey, TValue>
     public void Set(TKey key, TValue value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        _state.Set(_table.Values.Encode(Encode(key, KeyUse.Store), value));
+        _state.Set(_table.Values.Encode(Encode(key, KeyUse.Store), value, _state.IsEarly()));
     }
 
     /// <summary>Removes a row. Returns false if there is no such row.</summary>

@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
+using AkkaRaft.Core;
+using AkkaRaft.Data;
+using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Entities;
-using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -14,9 +17,61 @@ public sealed class EntityReadBackTests
         capture.WriteTo(file);
         file.Position = 0;
 
-        var failure = Assert.Throws<InvalidDataException>(() => ((IReadableCapture)capture).ReadBack(file));
+        var failure = Assert.Throws<InvalidDataException>(() => capture.ReadBack(file));
 
         Assert.Equal("in the entity 'bob', ArgumentException: sold out", failure.Message);
+    }
+
+    [Fact]
+    public void An_entity_that_would_change_is_named()
+    {
+        var ignoringCase = ImmutableHashSet.Create<string>(StringComparer.OrdinalIgnoreCase);
+        var capture = new EntityCapture([new("ann", ImmutableHashSet.Create("a")), new("bob", ignoringCase)], ignoringCase.GetType());
+        using var file = new MemoryStream();
+        capture.WriteTo(file);
+        file.Position = 0;
+
+        var failure = Assert.Throws<UnrestorableStateException>(() => capture.ReadBack(file));
+
+        Assert.StartsWith("In the entity 'bob', ImmutableHashSet<String> would lose its comparer", failure.Message);
+    }
+
+    [Fact]
+    public void A_change_that_json_does_not_show_keeps_a_new_entity_and_stops_its_snapshot()
+    {
+        var group = new EntityGroup(new Numbering(), () => new Numbering(), maxCopyBytes: 4096);
+
+        group.Apply(new LogIndex(1), new EntityMessage("ann", "next"));
+
+        Assert.Equal(2L, group.Query(new EntityMessage("ann", "id")));
+        Assert.StartsWith("In the entity 'ann', Orders.NextId would", Assert.Throws<UnrestorableStateException>(group.CaptureChecked).Message);
+    }
+
+    [Fact]
+    public void An_entity_is_not_put_back_from_a_copy_that_differs()
+    {
+        var group = new EntityGroup(new Numbering(), () => new Numbering(), maxCopyBytes: 4096);
+        group.Apply(new LogIndex(1), new EntityMessage("ann", "next"));
+
+        Assert.Throws<InvalidOperationException>(() => group.Apply(new LogIndex(2), new EntityMessage("ann", "throw")));
+
+        Assert.False(group.ApplyIsAtomic);
+    }
+
+    private sealed class Orders : Dictionary<long, string>
+    {
+        public long NextId { get; set; } = 1;
+    }
+
+    private sealed class Numbering() : StateMachine<Orders, string, string>([])
+    {
+        public override (Orders State, object? Result) Apply(Orders state, string command)
+        {
+            state.NextId++;
+            return command == "throw" ? throw new InvalidOperationException("closed") : (state, null);
+        }
+
+        public override object? Query(Orders state, string query) => state.NextId;
     }
 
     private sealed record Stock(int Count)

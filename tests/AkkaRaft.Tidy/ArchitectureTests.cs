@@ -33,9 +33,10 @@ public sealed class ArchitectureTests
         "Admission", "Membership", "Log", "Messages", "Identity", "Replicated", "Snapshots", "Leader", "Links", "Decisions", "Roles")]
     [InlineData(
         "AkkaRaft",
-        "Messages", "Settings", "Diagnostics", "Dispatch", "FileSystem", "Wire.Json", "Wire", "Transport", "Client", "Tables", "Journal",
-        "Journal.Files", "Data", "StateMachines", "Server.Protocol", "Server.Journaling", "Server.Peers", "Server.Setup",
-        "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
+        "Messages", "Settings", "Diagnostics", "Dispatch", "FileSystem", "Wire.Json", "Wire.RoundTrips", "Wire", "Transport", "Client",
+        "Tables", "Journal", "Journal.Files", "Data", "StateMachines", "Server.Protocol", "Server.Journaling", "Server.Peers",
+        "Server.Setup", "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health",
+        "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Persistence", "Store", "Client", "Plugins")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]

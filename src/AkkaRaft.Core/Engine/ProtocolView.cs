@@ -203,9 +203,6 @@ internal sealed class ProtocolView(
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => state.Log.HasEntry(index) ? state.Log[index] : null;
 
-    /// <summary>The least time between two scans of the whole state.</summary>
-    public TimeSpan StateScanInterval => snapshots.StateScanInterval;
-
     /// <summary>Returns the committed decision to skip an entry of the log, or null.</summary>
     public SkipEntry? DecisionAbout(LogIndex index) =>
         state.Skips.About(index) is { } decision && decision.At <= CommitIndex ? decision.Entry : null;

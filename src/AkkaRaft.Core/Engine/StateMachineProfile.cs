@@ -9,6 +9,9 @@ internal sealed record StateMachineProfile
     /// <summary>The id of the state machine's build, or 0 if it is unknown.</summary>
     public long BuildId { get; init; }
 
+    /// <summary>The default values that the build leaves out of what it stores, or null. The text is opaque to the protocol.</summary>
+    public string? Defaults { get; init; }
+
     /// <summary>The mark that the server has found at its start.</summary>
     public AppliedMark Mark { get; init; }
 

@@ -47,8 +47,11 @@ public sealed record NoOp : EntryPayload
     /// <summary>The id of the <see cref="Replicated.AppliedMark"/> of the leader that appended this entry, or 0 if it is unknown.</summary>
     public long LeaderMark { get; init; }
 
+    /// <summary>The <see cref="StateMachineProfile.Defaults"/> of the leader that appended this entry, or null.</summary>
+    internal string? Defaults { get; init; }
+
     /// <inheritdoc />
-    public override int SizeBytes => 0;
+    public override int SizeBytes => Defaults?.Length ?? 0;
 }
 
 /// <summary>A serialized command for the state machine, opaque to the protocol.</summary>
@@ -57,8 +60,13 @@ public sealed record NoOp : EntryPayload
 /// <param name="Data">The serialized command.</param>
 public sealed record Command(int SerializerId, string Manifest, ReadOnlyMemory<byte> Data) : EntryPayload
 {
+    /// <summary>
+    /// The default values that its writer may have left out of the data, or null. Requests and events have them, but entries do not.
+    /// </summary>
+    internal string? Defaults { get; init; }
+
     /// <inheritdoc />
-    public override int SizeBytes => Data.Length + Manifest.Length + (2 * sizeof(int));
+    public override int SizeBytes => Data.Length + Manifest.Length + (Defaults?.Length ?? 0) + (2 * sizeof(int));
 
     /// <summary>Compares by content.</summary>
     public bool Equals(Command? other) =>

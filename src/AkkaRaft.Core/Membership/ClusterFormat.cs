@@ -17,6 +17,9 @@ internal static class ClusterFormat
     /// <summary>From this format on, the log has the leader's digests, and a single timer whose command fails fires again.</summary>
     public const int Digests = 5;
 
+    /// <summary>From this format on, an event, a timer or a row that would come back changed fails its command.</summary>
+    public const int ExactValues = 5;
+
     /// <summary>The latest format that this build reads.</summary>
     public const int Latest = 5;
 

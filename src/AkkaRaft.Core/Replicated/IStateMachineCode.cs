@@ -35,6 +35,9 @@ internal interface IStateMachineCode<TAnswer>
     /// </summary>
     void RequireVersion(int version);
 
+    /// <summary>Throws if the code has other default values than the entries of a leader rely on. That also stops the server.</summary>
+    void RequireDefaults(string defaults);
+
     /// <summary>Switches to a version of the state machine.</summary>
     void UseVersion(int version);
 

@@ -158,6 +158,11 @@ internal sealed class ReplicatedState<TAnswer>
             _code.RequireVersion(activate.Version);
         }
 
+        if (entry.Payload is NoOp { Defaults: { } defaults })
+        {
+            _code.RequireDefaults(defaults);
+        }
+
         if (entry.Term != _lastTerm)
         {
             Leader = entry.Payload as NoOp ?? NoOp.Instance;

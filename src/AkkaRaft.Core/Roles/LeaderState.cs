@@ -89,7 +89,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
-        var noOp = new NoOp { LeaderBuildId = State.Machine.Profile.BuildId, LeaderMark = State.Machine.Profile.Mark.Id };
+        var profile = State.Machine.Profile;
+        var noOp = new NoOp { LeaderBuildId = profile.BuildId, LeaderMark = profile.Mark.Id, Defaults = profile.Defaults };
         Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, noOp)]);
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }

@@ -51,8 +51,8 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     public bool IsBusy => _isInProgress || IsRecordPending;
 
     /// <summary>
-    /// The least time between two digests of the whole state, and between two checks of it: a second for each 2 MiB of the last snapshot.
-    /// Their cost grows with the state, so this keeps their share of the CPU time constant.
+    /// The least time between two digests of the whole state: a second for each 2 MiB of the last snapshot. Their cost grows with the
+    /// state, so this keeps their share of the CPU time constant.
     /// </summary>
     public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Last?.OwnBytes ?? 0) / (2 * 1024 * 1024));
 

@@ -14,7 +14,7 @@ namespace AkkaRaft.KeyValue.Wire;
 /// Writes the store's messages, with the manifests of <see cref="StoreMessages"/>. A request is the length of its token, the token, and a
 /// Protobuf message. A response is a revision, a flag and a message. Journals keep commands for years, so none of this may change.
 /// </summary>
-internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IExactSerializer
 {
     public const int Id = 151;
 

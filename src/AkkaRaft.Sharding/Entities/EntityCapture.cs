@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
@@ -10,7 +11,7 @@ namespace AkkaRaft.Sharding.Entities;
 /// The entities of a group at one moment. The snapshot has a format number, the id of a history or 0, and a count. Each entity follows with
 /// its id, the length of its state, and that state as JSON. <see cref="BinaryWriter"/> writes these values.
 /// </summary>
-internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : IReadableCapture, IStateDigest
+internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : ICheckedCapture, IStateDigest
 {
     private const int Format = 2;
 
@@ -32,8 +33,29 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         return entities;
     }
 
-    /// <summary>Reads a snapshot and discards the result. It holds only one entity in memory at a time.</summary>
-    public void ReadBack(Stream source) => ReadEach(source, stateType, onCount: _ => { }, onEntity: (_, _) => { });
+    /// <summary>Reads a snapshot, and compares each entity with its original. It holds only one more entity in memory at a time.</summary>
+    public void ReadBack(Stream source)
+    {
+        var next = 0;
+        ReadEach(source, stateType, onCount: _ => { }, (id, readBack) => InEntity(id, () =>
+        {
+            StateJson.RequireSame(StateJson.FingerprintOf(entities[next++].Value, stateType), readBack, stateType);
+            return readBack;
+        }));
+    }
+
+    /// <summary>Runs work on an entity's state, and adds the id to a refusal.</summary>
+    public static T InEntity<T>(string id, Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (UnrestorableStateException refusal)
+        {
+            throw new UnrestorableStateException($"In the entity '{id}', {refusal.Message}", refusal.InnerException);
+        }
+    }
 
     public void WriteTo(Stream target) => DeepStack.Run(() =>
     {
@@ -43,15 +65,12 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         writer.Write(entities.Length);
         foreach (var (id, state) in entities)
         {
-            var json = JsonSerializer.SerializeToUtf8Bytes(state, stateType, RaftJson.States);
+            var json = InEntity(id, () => StateJson.Write(state, stateType));
             writer.Write(id);
             writer.Write(json.Length);
             writer.Write(json);
         }
     });
-
-    /// <summary>Returns why a state would not come back from a snapshot as it is, or null.</summary>
-    public string? FirstProblem() => DeepStack.Run(() => entities.Select(ProblemOf).FirstOrDefault(problem => problem is not null));
 
     private static HistoryStart? ReadEach(
         Stream source, Type stateType, Action<int> onCount, Action<string, object?> onEntity) => DeepStack.Run(() =>
@@ -92,7 +111,4 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
 
     private UInt128 DigestOf(KeyValuePair<string, object?> entity) =>
         ValueDigest.Combine(ValueDigest.Of(entity.Key), ValueDigest.Of(entity.Value, stateType));
-
-    private string? ProblemOf(KeyValuePair<string, object?> entity) =>
-        StateCheck.ProblemOf(entity.Value, stateType) is { } problem ? $"in the entity '{entity.Key}', {problem}" : null;
 }

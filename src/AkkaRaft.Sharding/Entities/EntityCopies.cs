@@ -1,7 +1,5 @@
-using System.Text.Json;
-using AkkaRaft.Core.Engine;
-using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
+using AkkaRaft.Wire.RoundTrips;
 
 namespace AkkaRaft.Sharding.Entities;
 
@@ -39,31 +37,16 @@ internal sealed class EntityCopies(long maxBytes)
     /// <summary>Gives all entities another try, because they may have shrunk.</summary>
     public void ForgetSizes() => _uncopied = [];
 
-    /// <summary>Returns a state as a snapshot would have it, or null if that fails.</summary>
-    public static byte[]? JsonOf(object? state, Type type)
-    {
-        try
-        {
-            // These options refuse deep nesting, so this thread's stack is enough. A DeepStack would cost more than most commands.
-            return JsonSerializer.SerializeToUtf8Bytes(state, type, RaftJson.Results);
-        }
-        catch (Exception cause) when (!OutOfMemory.IsCauseOf(cause))
-        {
-            // The user's getters and converters can throw anything, and do so on all servers. That must not fail the command.
-            return null;
-        }
-    }
-
     private static EntityCopy? CopyOf(object? state, Type type)
     {
         try
         {
-            if (StateCopy.TryCopy(state, type, out var copy, out var sizeBytes))
+            if (StateCopy.TryCopy(state, type, out var copy, out var sizeBytes) && !RoundTrip.HasSharing(state, type))
             {
                 return new EntityCopy(sizeBytes, () => copy);
             }
 
-            return JsonOf(state, type) is { } json ? new EntityCopy(json.Length, () => VersionChain.Read(json, type)) : null;
+            return EntityJson.Of(state, type) is { } json ? new EntityCopy(json.Bytes.Length, () => json.Read(type)) : null;
         }
         catch (Exception)
         {
@@ -73,5 +56,5 @@ internal sealed class EntityCopies(long maxBytes)
     }
 }
 
-/// <summary>An entity as it was before a command. <c>Read</c> returns that state, or throws if the user's code cannot read it.</summary>
+/// <summary>An entity as it was before a command. <c>Read</c> returns that state, or throws if it cannot return exactly that.</summary>
 internal sealed record EntityCopy(long SizeBytes, Func<object?> Read);

@@ -30,6 +30,8 @@ internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create
 
     public int LatestVersion => sample.LatestVersion;
 
+    public IStateMachine Inner => sample;
+
     public long BuildId => BuildIds.Of(sample.GetType());
 
     public bool HasEntities => onlyEntity is null;
@@ -88,18 +90,23 @@ internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create
         ChangeAll(state => Versions.Active.BeginHistory(state, history));
     }
 
-    public IStateCapture Capture()
+    public IStateCapture Capture() => Capture((_, state) => Versions.Copy(state));
+
+    public ICheckedCapture CaptureChecked() =>
+        Capture((id, state) => Versions.TryCopyExactly(state, out var copy) ? copy : CopyOf(id, state));
+
+    public void Restore(Stream source) => _entities = new EntityTable(EntityCapture.Read(source, Versions.StateType, out _history));
+
+    private EntityCapture Capture(Func<string, object?, object?> copy)
     {
         // A capture copies every entity anyway, so one more copy of the large ones at most doubles that cost.
         _copies.ForgetSizes();
         _entities.Trim();
-        var entities = _entities.States.Select(entity => KeyValuePair.Create(entity.Key, Versions.Copy(entity.Value)));
+        var entities = _entities.States.Select(entity => KeyValuePair.Create(entity.Key, copy(entity.Key, entity.Value)));
         return new EntityCapture([.. entities], Versions.StateType) { History = _history };
     }
 
-    public void Restore(Stream source) => _entities = new EntityTable(EntityCapture.Read(source, Versions.StateType, out _history));
-
-    public Func<string?> BeginCheck() => Versions.BeginCheck(new EntityCapture([.. _entities.States], Versions.StateType).FirstProblem);
+    private object? CopyOf(string id, object? state) => EntityCapture.InEntity(id, () => StateJson.CopyExactly(state, Versions.StateType));
 
     private VersionChain CreateVersions()
     {
@@ -139,9 +146,9 @@ internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create
         var mayStayAbsent = !_context.HasPublished;
 
         // Equals would miss a change in place, and compares the collections of a record by reference. A digest takes null for empty.
-        var before = mayStayAbsent ? EntityCopies.JsonOf(initial, Versions.StateType) : null;
+        var before = mayStayAbsent ? EntityJson.Of(initial, Versions.StateType) : null;
         var (state, result) = Versions.Active.Apply(index, initial, command.Message);
-        var staysAbsent = before is not null && !_context.HasStartedTimer && HasJson(state, before);
+        var staysAbsent = !_context.HasStartedTimer && before?.IsSameAs(EntityJson.Of(state, Versions.StateType)) == true;
         if (!staysAbsent)
         {
             StoreOrDelete(command.Id, state);
@@ -149,9 +156,6 @@ internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create
 
         return result;
     }
-
-    private bool HasJson(object? state, byte[] json) =>
-        EntityCopies.JsonOf(state, Versions.StateType) is { } own && own.SequenceEqual(json);
 
     private void StoreOrDelete(string id, object? state)
     {

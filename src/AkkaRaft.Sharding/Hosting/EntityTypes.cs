@@ -24,7 +24,7 @@ internal sealed record EntityTypes(Type Commands, Type Queries)
         var name = typed.Manifest;
         if ((TypeSet.Of(Commands).ByName.GetValueOrDefault(name) ?? TypeSet.Of(Queries).ByName.GetValueOrDefault(name)) is { } type)
         {
-            return PayloadCodec.Read(typed.Data, type, RaftJson.Commands);
+            return PayloadCodec.Read(typed, type, RaftJson.Commands);
         }
 
         throw new SerializationException(Commands == typeof(object)

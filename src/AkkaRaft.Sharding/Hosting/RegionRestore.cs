@@ -9,6 +9,7 @@ using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -172,7 +173,10 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
                     await entry.CopyToAsync(file).ConfigureAwait(false);
                 }
 
-                await BackupRestore.RunAsync(system, setup.CreateEntities(), settings, temporary, history).ConfigureAwait(false);
+                var entities = setup.CreateEntities();
+                var defaults = new StoredDefaults(entities);
+                await BackupRestore.RunAsync(system, entities, defaults.RequireOfSnapshot, settings, temporary, history)
+                    .ConfigureAwait(false);
             }
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or RaftConfigurationException)

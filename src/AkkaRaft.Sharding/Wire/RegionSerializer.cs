@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace AkkaRaft.Sharding.Wire;
 
 /// <summary>Serializes a region's messages and journal records with Protobuf. It accepts only a fixed list of manifests.</summary>
-internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IExactSerializer
 {
     /// <summary>The version of the messages, the journal and the placement.</summary>
     public const uint Format = 2;

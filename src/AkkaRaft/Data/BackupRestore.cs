@@ -9,8 +9,12 @@ namespace AkkaRaft.Data;
 internal static class BackupRestore
 {
     /// <summary>Restores the backup. Returns false, and changes nothing, if the journal has records.</summary>
-    /// <remarks>With <c>history</c> 0, the server chooses one when it forms its cluster.</remarks>
-    public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, string file, long history = 0)
+    /// <remarks>
+    /// With <c>history</c> 0, the server chooses one when it forms its cluster. <c>requireDefaults</c> throws if the state machine has
+    /// other default values than the backup.
+    /// </remarks>
+    public static async Task<bool> RunAsync(
+        ActorSystem system, IStateMachine machine, Action<string?> requireDefaults, RaftSettings settings, string file, long history = 0)
     {
         var journal = new JournalAccess(system, settings.PersistenceId, settings.JournalPluginId);
         await using var closing = journal.ConfigureAwait(false);
@@ -26,12 +30,13 @@ internal static class BackupRestore
 
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
         var seed = new ClusterBootstrap(settings, StateFormats.Of(machine));
-        var snapshot = WriteSnapshot(seed, restorable, file);
+        var snapshot = WriteSnapshot(seed, restorable, requireDefaults, file);
         await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, history)]).ConfigureAwait(false);
         return true;
     }
 
-    private static SnapshotMetadata WriteSnapshot(ClusterBootstrap seed, ISnapshotStateMachine machine, string file)
+    private static SnapshotMetadata WriteSnapshot(
+        ClusterBootstrap seed, ISnapshotStateMachine machine, Action<string?> requireDefaults, string file)
     {
         try
         {
@@ -48,6 +53,7 @@ internal static class BackupRestore
                 throw new UnsupportedVersionException(reader.Header.StateMachineVersion, supported);
             }
 
+            requireDefaults(reader.Header.Defaults);
             return seed.WriteSnapshot(reader, file, isBackup: true, machine);
         }
         catch (Exception cause) when (cause is not (RaftConfigurationException or UnsupportedVersionException))

@@ -74,6 +74,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             LastFailedTimer = ProtoReader.Index(header.LastFailedTimer),
             Leader =
                 new NoOp { LeaderBuildId = ProtoReader.Number(header.LeaderBuildId), LeaderMark = ProtoReader.Number(header.LeaderMark) },
+            Defaults = header.Defaults.Length == 0 ? null : header.Defaults,
             Context = context with { Now = ProtoReader.Utc(header.Now) },
             Rows = new RowTotals(ProtoReader.Number(header.Rows), header.RowsHash),
             LinkedFiles = header.LinkedFiles.Count == 0 ? [] : header.LinkedFiles.Select(FromProto).ToArray(),

@@ -43,6 +43,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             LastFailedTimer = header.LastFailedTimer.Value,
             LeaderBuildId = header.Leader.LeaderBuildId,
             LeaderMark = header.Leader.LeaderMark,
+            Defaults = header.Defaults ?? "",
             Rows = header.Rows.Count,
             RowsHash = header.Rows.Hash,
             LinkedFiles = { header.LinkedFiles.Select(ToProto) },

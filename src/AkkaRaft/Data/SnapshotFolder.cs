@@ -87,7 +87,10 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     {
         rows?.Keep(RowsOf(PathOf(snapshot)));
         file.Keep(PathOf(snapshot));
+        SnapshotRefusal.OnKept(directory, snapshot.LastIncludedIndex);
     }
+
+    public void Keep(SnapshotRefusal refusal) => refusal.WriteTo(directory, TemporaryPathOf(nameof(refusal)));
 
     public KnownFile OwnFileOf(SnapshotMetadata snapshot) => new(PathOf(snapshot), snapshot.OwnBytes, snapshot.Checksum);
 

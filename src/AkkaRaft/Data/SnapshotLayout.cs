@@ -34,6 +34,9 @@ internal sealed record SnapshotHeader(
     /// <summary>The no-op of the leader of the last included term.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
 
+    /// <summary>The default values that the state, the rows and the commands so far have left out, or null.</summary>
+    public string? Defaults { get; init; }
+
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 

@@ -20,7 +20,7 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
 
     /// <summary>Writes the file, and reads it back. Older snapshots and backups are deleted in its favor, so it must be readable.</summary>
     /// <returns>The header that was written.</returns>
-    /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
+    /// <exception cref="UnrestorableStateException">The state would not come back as it is.</exception>
     public SnapshotHeader WriteTo(DurableFile file, StopSignal stopped)
     {
         var header = Header with { LinkedFiles = Saved?.ListFiles(stopped) ?? [] };
@@ -43,7 +43,7 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
         Capture.Dispose();
     }
 
-    /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
+    /// <exception cref="UnrestorableStateException">The state would not come back as it is.</exception>
     public void Verify(Stream written)
     {
         if (ReadBack is null)
@@ -55,12 +55,12 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
         {
             ReadBack(new SnapshotFileReader(written));
         }
-        catch (Exception cause)
+        catch (Exception cause) when (UnrestorableStateException.IsFaultOfState(cause))
         {
             // The user's constructors, converters and Restore can throw anything.
-            throw new InvalidDataException(
-                $"the state at entry {Header.LastIncludedIndex} cannot be read back ({cause.GetType().Name}: {FailureText.Of(cause)})."
-                + " Deploy code that can read it, or change the state with a command",
+            throw new UnrestorableStateException(
+                $"The state cannot be read back ({cause.GetType().Name}: {FailureText.Of(cause)})."
+                + " Deploy code that can read it, or change the state with a command.",
                 cause);
         }
     }

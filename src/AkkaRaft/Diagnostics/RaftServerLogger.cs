@@ -186,7 +186,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         _log.Error(cause, "{Server} term {Term}: {What}: {Why}", _server, term.Value, what, FailureText.Of(cause));
 
     public void StateWouldChange(Term term, string problem) =>
-        _log.Warning("{Server} term {Term}: the state would not survive a snapshot: {Problem}", _server, term.Value, problem);
+        _log.Warning("{Server} term {Term}: {Problem}", _server, term.Value, problem);
 
     public void UsesVersion(Term term, int version) => Info(term, "version {Version} of the state machine is active", version);
 

@@ -662,7 +662,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// <summary>Stashes messages until the snapshots are open and the journal names its owner.</summary>
     private void Opening()
     {
-        Command<SnapshotsOpened>(opened => Enter(_start.OnSnapshotsOpened(opened)));
+        Command<SnapshotsOpened>(opened =>
+        {
+            Enter(_start.OnSnapshotsOpened(opened));
+            _snapshots.Refused.OnFound(opened.RefusedSnapshot);
+        });
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender), _ => _server.IsOpen);
         CommandAny(_ => Stash.Stash());
     }

@@ -70,7 +70,7 @@ internal sealed class ServerStart(
             server.Refuse("akka-raft.snapshot-directory", "\"\"", expected);
         }
 
-        return Begin(snapshotVersion: 1);
+        return Begin(snapshot: null);
     }
 
     public StartPhase OnSnapshotsOpened(SnapshotsOpened opened)
@@ -97,7 +97,7 @@ internal sealed class ServerStart(
             server.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", why);
         }
 
-        return Begin(opened.Latest?.StateMachineVersion ?? 1);
+        return Begin(opened.Latest);
     }
 
     public StartPhase AskForPromises()
@@ -244,11 +244,11 @@ internal sealed class ServerStart(
         return settings.Join ? [] : settings.Members;
     }
 
-    private StartPhase Begin(int snapshotVersion)
+    private StartPhase Begin(SnapshotHeader? snapshot)
     {
         try
         {
-            return CreateProtocol(snapshotVersion);
+            return CreateProtocol(snapshot);
         }
         catch (SerializationException cause)
         {
@@ -258,16 +258,34 @@ internal sealed class ServerStart(
         }
     }
 
-    private StartPhase CreateProtocol(int snapshotVersion)
+    /// <summary>Refuses a build that cannot apply the stored data, before it can lead and add to it.</summary>
+    private void RequireCodeFor(SnapshotHeader? snapshot, IEnumerable<LogEntry> unapplied)
+    {
+        try
+        {
+            var version = snapshot?.StateMachineVersion ?? 1;
+            stateMachines.Defaults.RequireOfSnapshot(snapshot?.Defaults);
+            foreach (var payload in unapplied.Select(entry => entry.Payload))
+            {
+                version = Math.Max(version, (payload as ActivateVersion)?.Version ?? 1);
+                if (payload is NoOp { Defaults: { } defaults })
+                {
+                    stateMachines.Defaults.RequireOfLeader(defaults);
+                }
+            }
+
+            stateMachines.RequireVersion(version);
+        }
+        catch (Exception refusal) when (refusal is RaftConfigurationException or UnsupportedVersionException)
+        {
+            server.Refuse(refusal);
+        }
+    }
+
+    private StartPhase CreateProtocol(SnapshotHeader? snapshot)
     {
         var state = replay.State;
-        var unapplied = state.EntriesAfter(state.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
-        var version = unapplied.Select(entry => (entry.Payload as ActivateVersion)?.Version ?? 1).Append(snapshotVersion).Max();
-        if (version > stateMachines.LatestVersion)
-        {
-            server.Refuse(new UnsupportedVersionException(version, stateMachines.LatestVersion));
-        }
-
+        RequireCodeFor(snapshot, state.EntriesAfter(state.Snapshot?.LastIncludedIndex ?? LogIndex.Zero));
         var founders = FoundersFor(state);
         RefuseIfFails(() => setup.Mark.Open(journal.Incarnation, settings.PersistenceId, setup.Hooks.NewId, hasLog: !state.IsEmpty));
         var mark = setup.Mark.Current;
@@ -303,6 +321,7 @@ internal sealed class ServerStart(
     private StateMachineProfile ProfileWith(AppliedMark mark) => new()
     {
         BuildId = stateMachines.BuildId,
+        Defaults = stateMachines.Defaults.OfBuild,
         Mark = mark,
         ComparisonInterval = stateMachines.HasDigest ? StateDigests.Interval : null,
         HasCheapDigest = stateMachines.HasCheapDigest,

@@ -129,6 +129,9 @@ internal static class BuildIds
 /// <summary>A state machine that only wraps the user's, and so must say which code it runs.</summary>
 internal interface IStateMachineWrapper
 {
+    /// <summary>An instance of the state machine that it runs.</summary>
+    IStateMachine Inner { get; }
+
     long BuildId { get; }
 
     /// <summary>Whether it holds many entities, so that its commands and queries are <see cref="Messages.EntityMessage"/>s.</summary>

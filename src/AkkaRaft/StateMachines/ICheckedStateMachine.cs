@@ -1,11 +1,19 @@
 namespace AkkaRaft.StateMachines;
 
-/// <summary>A state machine that can tell whether its state would come back from a snapshot as it is.</summary>
+/// <summary>A state machine that can tell whether its state comes back from a snapshot as it is.</summary>
 internal interface ICheckedStateMachine
 {
     /// <summary>
-    /// Begins a check of the current state, between two commands. The returned function finishes it on any thread, and returns the problem
-    /// or null. A mutable state is checked at once, because the next command may change it.
+    /// Captures the state together with what a comparison needs. That may cost commands more than a plain capture does. Returns null if
+    /// this is a wrapper around another kind of state machine.
     /// </summary>
-    Func<string?> BeginCheck();
+    ICheckedCapture? CaptureChecked();
+}
+
+/// <summary>A capture that compares what it has written with the state, without another instance of the state machine.</summary>
+internal interface ICheckedCapture : IStateCapture
+{
+    /// <summary>Reads a written state, and keeps nothing. It throws if a restore would throw.</summary>
+    /// <exception cref="Data.UnrestorableStateException">The state would change.</exception>
+    void ReadBack(Stream source);
 }

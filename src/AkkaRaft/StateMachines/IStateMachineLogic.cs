@@ -14,6 +14,8 @@ internal interface IStateMachineLogic
     /// <summary>The first version that this class serves.</summary>
     int FirstVersion { get; }
 
+    Type Class { get; }
+
     Type StateType { get; }
 
     /// <summary>The initial state. Only the first class has one.</summary>

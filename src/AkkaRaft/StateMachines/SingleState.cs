@@ -1,6 +1,6 @@
-using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Wire.Json;
+using AkkaRaft.Wire.RoundTrips;
 
 namespace AkkaRaft.StateMachines;
 
@@ -28,34 +28,42 @@ internal sealed class SingleState(VersionChain versions)
     /// </summary>
     public IStateCapture Capture() => versions.Active.TryCopy(_state, out var copy)
         ? new Unchanging(copy, versions.StateType)
-        : new Serialized(VersionChain.Write(_state, versions.StateType), versions.StateType);
+        : new Serialized(StateJson.Write(_state, versions.StateType), versions.StateType, original: null);
 
-    public void Restore(Stream source) => _state = Read(source, versions.StateType);
-
-    public Func<string?> BeginCheck()
+    /// <summary>
+    /// Captures the state for a comparison. If there is no exact copy of it, commands also wait for its fingerprint, because the next one
+    /// may change it.
+    /// </summary>
+    public ICheckedCapture CaptureChecked()
     {
-        var state = _state;
         var type = versions.StateType;
-        return versions.BeginCheck(() => StateCheck.ProblemOf(state, type));
+        if (versions.TryCopyExactly(_state, out var copy))
+        {
+            return new Unchanging(copy, type);
+        }
+
+        var original = StateJson.FingerprintOf(_state, type);
+        return new Serialized(StateJson.Write(_state, type), type, original);
     }
 
-    private static object? Read(Stream source, Type type) => DeepStack.Run(() => JsonSerializer.Deserialize(source, type, RaftJson.States));
+    public void Restore(Stream source) => _state = StateJson.Read(source, versions.StateType);
 
-    private sealed class Unchanging(object? state, Type type) : IReadableCapture, IStateDigest
+    private sealed class Unchanging(object? state, Type type) : ICheckedCapture, IStateDigest
     {
         public string Digest => $"{ValueDigest.Of(state, type):x32}";
 
-        public void WriteTo(Stream target) => DeepStack.Run(() => JsonSerializer.Serialize(target, state, type, RaftJson.States));
+        public void WriteTo(Stream target) => StateJson.Write(target, state, type);
 
-        public void ReadBack(Stream source) => Read(source, type);
+        public void ReadBack(Stream source) =>
+            StateJson.RequireSame(StateJson.FingerprintOf(state, type), StateJson.Read(source, type), type);
     }
 
-    private sealed class Serialized(byte[] json, Type type) : IReadableCapture, IStateDigest
+    private sealed class Serialized(byte[] json, Type type, Fingerprint? original) : ICheckedCapture, IStateDigest
     {
-        public string Digest => $"{ValueDigest.Of(VersionChain.Read(json, type), type):x32}";
+        public string Digest => $"{ValueDigest.Of(StateJson.Read(json, type), type):x32}";
 
         public void WriteTo(Stream target) => target.Write(json);
 
-        public void ReadBack(Stream source) => Read(source, type);
+        public void ReadBack(Stream source) => StateJson.RequireSame(original!, StateJson.Read(source, type), type);
     }
 }

@@ -10,15 +10,31 @@ internal static class SnapshotReadBack
     public static WriteSnapshot Capture(
         ISnapshotStateMachine machine, ISpareSource factory, SnapshotHeader header, SessionsCapture<Answer> sessions)
     {
-        var isVerified = machine.VerifiesSnapshots;
-        var capture = machine.Capture();
+        if (!machine.VerifiesSnapshots)
+        {
+            return new WriteSnapshot(header, sessions, machine.Capture());
+        }
+
+        if (CaptureChecked(machine) is { } capture)
+        {
+            return new WriteSnapshot(header, sessions, capture) { ReadBack = file => file.ReadState(capture.ReadBack) };
+        }
+
         var spares = machine as ISpareSource ?? factory;
-        return new WriteSnapshot(header, sessions, capture) { ReadBack = isVerified ? ReaderOf(capture, spares) : null };
+        return new WriteSnapshot(header, sessions, machine.Capture()) { ReadBack = file => RestoreSpare(file, spares) };
     }
 
-    private static Action<SnapshotFileReader> ReaderOf(IStateCapture capture, ISpareSource spares) => capture is IReadableCapture readable
-        ? file => file.ReadState(readable.ReadBack)
-        : file => RestoreSpare(file, spares);
+    private static ICheckedCapture? CaptureChecked(ISnapshotStateMachine machine)
+    {
+        try
+        {
+            return (machine as ICheckedStateMachine)?.CaptureChecked();
+        }
+        catch (UnrestorableStateException refusal)
+        {
+            return new Refused(refusal);
+        }
+    }
 
     private static void RestoreSpare(SnapshotFileReader file, ISpareSource spares)
     {
@@ -28,13 +44,14 @@ internal static class SnapshotReadBack
             file.Restore(spare);
         }
     }
-}
 
-/// <summary>A capture that can read what it has written without another instance of the state machine.</summary>
-internal interface IReadableCapture : IStateCapture
-{
-    /// <summary>Reads a written state, and keeps nothing. It throws if a restore would throw.</summary>
-    void ReadBack(Stream source);
+    /// <summary>Hands a refusal to the writer, which deals with it as with one that it finds itself.</summary>
+    private sealed class Refused(UnrestorableStateException refusal) : ICheckedCapture
+    {
+        public void WriteTo(Stream target) => throw refusal;
+
+        public void ReadBack(Stream source) => throw refusal;
+    }
 }
 
 /// <summary>Creates instances of the user's state machine that never become a server's state.</summary>

@@ -28,12 +28,17 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
 
     public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
         where TKey : notnull
-        where TValue : notnull => new(table, tables);
+        where TValue : notnull
+    {
+        var rows = new TableRows<TKey, TValue>(table, tables);
+        stateMachines.Defaults.RequireOf(table);
+        return rows;
+    }
 
     public void Publish(object @event)
     {
         ArgumentNullException.ThrowIfNull(@event);
-        var payload = stateMachines.Codec.Encode(@event);
+        var payload = stateMachines.Codec.Encode(@event, tables.IsEarly());
         if (payload.Data.Length > MaxEventBytes)
         {
             throw new SerializationException(
@@ -77,6 +82,6 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
             throw new ArgumentException("A timer's name must be valid Unicode.", nameof(name));
         }
 
-        state.Context.StartTimer(name, stateMachines.EncodeOwn(command), delay, period);
+        state.Context.StartTimer(name, stateMachines.EncodeOwn(command, tables.IsEarly()), delay, period);
     }
 }

@@ -47,11 +47,15 @@ internal sealed class StateMachineFactory : ISpareSource
                     $"The command {type.Name} and the query {query.Name} are both named '{name}'. Rename one.");
             }
         }
+
+        Defaults = new StoredDefaults(_first);
     }
 
     public string Name { get; }
 
     public PayloadCodec Codec { get; }
+
+    public StoredDefaults Defaults { get; }
 
     public FiredTimers FiredTimers { get; } = new();
 
@@ -111,7 +115,7 @@ internal sealed class StateMachineFactory : ISpareSource
     /// Serializes a timer's command, and reads it back. A wrong type or an unreadable value must fail now, in the command that starts the
     /// timer. When the timer fires, it would halt the state machine.
     /// </summary>
-    public Command EncodeOwn(object command)
+    public Command EncodeOwn(object command, bool isEarly)
     {
         var own = EntityMessage.ContentOf(command);
         if (!_commands.BaseType.IsInstanceOfType(own))
@@ -120,7 +124,8 @@ internal sealed class StateMachineFactory : ISpareSource
                 $"A timer needs a command of this state machine, but {own.GetType().Name} is no {_commands.BaseType.Name}.");
         }
 
-        var serialized = Codec.Encode(command);
+        // The log has the default values of all commands.
+        var serialized = Codec.Encode(command, isEarly) with { Defaults = null };
         Decode(serialized, isCommand: true);
         return serialized;
     }
@@ -133,13 +138,13 @@ internal sealed class StateMachineFactory : ISpareSource
             return new EntityMessage(id, Decode(payload, isCommand));
         }
 
-        var (serializerId, manifest, data) = serialized;
+        var (serializerId, manifest, _) = serialized;
         var expected = isCommand ? _commands : _queries;
         var other = isCommand ? _queries : _commands;
         if (serializerId == PayloadCodec.TypedJsonId)
         {
             return expected.ByName.TryGetValue(manifest, out var type)
-                ? PayloadCodec.Read(data, type, RaftJson.Commands)
+                ? PayloadCodec.Read(serialized, type, RaftJson.Commands)
                 : throw Unknown($"'{manifest}'", other.ByName.ContainsKey(manifest));
         }
 

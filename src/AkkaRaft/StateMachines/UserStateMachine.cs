@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
@@ -22,7 +23,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         _settings = settings;
         _stateMachines = stateMachines;
         _observer = observer;
-        _tables = new TableState(NewRows(settings));
+        _tables = new TableState(NewRows(settings)) { IsEarly = () => State!.Configuration.Format < ClusterFormat.ExactValues };
         observer?.OnStarting(stateMachines);
         State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes)
         {
@@ -99,6 +100,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
             LastDecided = capture.LastDecided,
             LastFailedTimer = capture.LastFailedTimer,
             Leader = capture.Leader,
+            Defaults = _stateMachines.Defaults.Capture(),
             Context = capture.Context,
             Rows = _tables.Totals,
         };
@@ -177,6 +179,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     }
 
     public void RequireVersion(int version) => _stateMachines.RequireVersion(version);
+
+    public void RequireDefaults(string defaults) => _stateMachines.Defaults.RequireOfLeader(defaults);
 
     public void UseVersion(int version) => (Machine as IVersionedStateMachine)?.UseVersion(version);
 

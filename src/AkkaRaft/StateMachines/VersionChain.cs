@@ -1,10 +1,10 @@
-using System.Text.Json;
 using AkkaRaft.Wire.Json;
+using AkkaRaft.Wire.RoundTrips;
 
 namespace AkkaRaft.StateMachines;
 
 /// <summary>
-/// The user's classes for all versions of the state machine. It selects the active one, and knows how to create, copy, store and check a
+/// The user's classes for all versions of the state machine. It selects the active one, and knows how to create and copy a
 /// state of that version. <see cref="SingleState"/> and a region's group of entities hold the states.
 /// </summary>
 internal sealed class VersionChain
@@ -28,7 +28,7 @@ internal sealed class VersionChain
     public bool IsMutable => JsonShape.Check(StateType).IsMutable;
 
     /// <summary>All of the user's classes, with the latest first.</summary>
-    private IEnumerable<IStateMachineLogic> Classes
+    public IEnumerable<IStateMachineLogic> Classes
     {
         get
         {
@@ -92,23 +92,12 @@ internal sealed class VersionChain
     /// <summary>Returns a copy that later commands cannot change. An immutable state is its own copy.</summary>
     public object? Copy(object? state) => Copy(Active, state);
 
-    /// <summary>Begins a check of a state, as <see cref="ICheckedStateMachine.BeginCheck"/> describes.</summary>
-    public Func<string?> BeginCheck(Func<string?> findProblem)
-    {
-        if (!IsMutable)
-        {
-            return findProblem;
-        }
-
-        var problem = findProblem();
-        return () => problem;
-    }
-
-    public static byte[] Write(object? state, Type type) =>
-        DeepStack.Run(() => JsonSerializer.SerializeToUtf8Bytes(state, type, RaftJson.States));
-
-    public static object? Read(byte[] json, Type type) => DeepStack.Run(() => JsonSerializer.Deserialize(json, type, RaftJson.States));
+    /// <summary>
+    /// Copies a state without JSON, if the copy then differs from it in nothing. That is impossible if the state shares a mutable object.
+    /// </summary>
+    public bool TryCopyExactly(object? state, out object? copy) =>
+        Active.TryCopy(state, out copy) && !RoundTrip.HasSharing(state, StateType);
 
     private static object? Copy(IStateMachineLogic rules, object? state) =>
-        rules.TryCopy(state, out var copy) ? copy : Read(Write(state, rules.StateType), rules.StateType);
+        rules.TryCopy(state, out var copy) ? copy : StateJson.Read(StateJson.Write(state, rules.StateType), rules.StateType);
 }

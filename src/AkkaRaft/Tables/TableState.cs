@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Tables;
 
 /// <summary>What a call of the user's code may do with its tables.</summary>
@@ -56,6 +58,9 @@ internal sealed class TableState(IRowStore store) : IDisposable
 
     /// <summary>Receives what is read from the store, so that the TestKit can repeat a call. A missing row comes as a removal.</summary>
     public Action<StoredRow>? OnRead { get; set; }
+
+    /// <summary>Whether the current entry is from before <see cref="ClusterFormat.ExactValues"/>, which let some values change.</summary>
+    public Func<bool> IsEarly { get; init; } = () => false;
 
     /// <summary>Lets the TestKit reorder the dictionaries and sets in each value that is read.</summary>
     public Func<object, object>? Reorder { get; init; }

@@ -3,12 +3,13 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Wire.Json;
+using AkkaRaft.Wire.RoundTrips;
 
 namespace AkkaRaft.Tables;
 
 /// <summary>
-/// Converts the values of one table to rows. Nothing may cache the objects: a value can come back changed from JSON, so results would
-/// depend on what each server has in its cache.
+/// Converts the values of one table to rows. Nothing may cache the objects: the user's code can change them, so results would depend on
+/// what each server has in its cache.
 /// </summary>
 internal sealed class ValueCodec
 {
@@ -18,7 +19,7 @@ internal sealed class ValueCodec
     private readonly string _table;
     private readonly Type _type;
 
-    /// <exception cref="SerializationException">A value would not survive a JSON round trip.</exception>
+    /// <exception cref="SerializationException">The type cannot be stored as JSON.</exception>
     public ValueCodec(string table, Type type)
     {
         _table = table;
@@ -31,10 +32,12 @@ internal sealed class ValueCodec
 
     private bool IsBinary => _type == typeof(byte[]);
 
+    private Slot Slot => field ??= Slot.ForJson(_type, ValueUse.Row);
+
     /// <exception cref="SerializationException">The value is too large, or would not come back as it is.</exception>
-    public StoredRow Encode(byte[] key, object value)
+    public StoredRow Encode(byte[] key, object value, bool isEarly = false)
     {
-        var content = IsBinary ? (byte[])value : ToJson(value);
+        var content = IsBinary ? (byte[])value : ToJson(value, isEarly);
         if (content.Length > MaxValueBytes)
         {
             throw Refusal($"It has {content.Length} bytes, and the limit is {MaxValueBytes}. Split it into several rows.");
@@ -60,22 +63,37 @@ internal sealed class ValueCodec
         }
     }
 
-    private byte[] ToJson(object value)
+    private byte[] ToJson(object value, bool isEarly)
     {
         byte[] json;
+        string? change = null;
         try
         {
-            json = JsonSerializer.SerializeToUtf8Bytes(value, _type, RaftJson.Rows);
+            json = JsonSerializer.SerializeToUtf8Bytes(value, _type, isEarly ? RaftJson.EarlyRows : RaftJson.Rows);
+        }
+        catch (Exception cause)
+        {
+            throw Refusal(JsonFailure.OfWriting(_type, cause), cause);
+        }
 
-            // A row that cannot be read must fail this command, and not each later one.
-            FromJson(json);
+        // A row that cannot be read must fail this command, and not each later one.
+        try
+        {
+            if (isEarly)
+            {
+                FromJson(json);
+            }
+            else
+            {
+                change = RoundTrip.ChangeOf(value, Slot, () => FromJson(json));
+            }
         }
         catch (Exception cause)
         {
             throw Refusal(FailureText.MessageOf(cause), cause);
         }
 
-        return StateCheck.ProblemOfShallow(value, _type) is { } problem ? throw Refusal(problem) : json;
+        return change is null ? json : throw Refusal(change);
     }
 
     private object FromJson(ReadOnlySpan<byte> json) =>

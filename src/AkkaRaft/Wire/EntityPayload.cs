@@ -25,7 +25,7 @@ internal static class EntityPayload
         BinaryPrimitives.WriteUInt16LittleEndian(data.AsSpan(sizeof(int)), checked((ushort)idBytes));
         Encoding.UTF8.GetBytes(id, data.AsSpan(HeaderBytes));
         payload.Data.Span.CopyTo(data.AsSpan(HeaderBytes + idBytes));
-        return new Command(SerializerId, payload.Manifest, data);
+        return new Command(SerializerId, payload.Manifest, data) { Defaults = payload.Defaults };
     }
 
     /// <summary>Whether a command is for an entity, whose id is given in UTF-8. Nothing is decoded.</summary>
@@ -45,7 +45,10 @@ internal static class EntityPayload
             throw new SerializationException($"The payload '{wrapped.Manifest}' does not begin with the id of one entity.");
         }
 
-        var payload = new Command(BinaryPrimitives.ReadInt32LittleEndian(data), wrapped.Manifest, wrapped.Data[(HeaderBytes + idBytes)..]);
+        var payload = new Command(BinaryPrimitives.ReadInt32LittleEndian(data), wrapped.Manifest, wrapped.Data[(HeaderBytes + idBytes)..])
+        {
+            Defaults = wrapped.Defaults,
+        };
         return (Encoding.UTF8.GetString(data.Slice(HeaderBytes, idBytes)), payload);
     }
 

@@ -51,7 +51,7 @@ internal sealed class EventReader<TEvent>
 
         if (_byName.TryGetValue(payload.Manifest, out var type))
         {
-            return type.IsAssignableTo(typeof(TEvent)) ? PayloadCodec.Read(payload.Data, type, RaftJson.Results) : null;
+            return type.IsAssignableTo(typeof(TEvent)) ? PayloadCodec.Read(payload, type, RaftJson.Results) : null;
         }
 
         // A reader of a base type may be meant to see this event. Dropping it would leave a gap that nobody notices.

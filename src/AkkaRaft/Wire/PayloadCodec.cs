@@ -7,16 +7,18 @@ using Akka.Actor;
 using Akka.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire.Json;
+using AkkaRaft.Wire.RoundTrips;
 
 namespace AkkaRaft.Wire;
 
 /// <summary>
-/// Serializes commands, queries and results. Uses the type's Akka serializer if one is bound, and System.Text.Json otherwise. Every failure
-/// is reported as a <see cref="SerializationException"/>.
+/// Serializes commands, queries, results and events. Uses the type's Akka serializer if one is bound, and System.Text.Json otherwise. Every
+/// failure is reported as a <see cref="SerializationException"/>, and so is a value that would come back changed.
 /// </summary>
 internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 {
@@ -26,28 +28,45 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     /// <summary>The id for System.Text.Json. The manifest is a <see cref="TypeSet"/> discriminator, or a result's type name.</summary>
     public const int TypedJsonId = 21066;
 
+    /// <summary>The highest serializer id that Akka reserves.</summary>
+    private const int MaxAkkaId = 40;
+
     private readonly ConcurrentDictionary<Type, RequestFormat> _requests = new();
     private readonly ConcurrentDictionary<Type, Serializer?> _serializers = new();
+
+    /// <summary>Lets the TestKit fail a spec that does not look at a result which would have changed.</summary>
+    public Action<string>? OnResultRefused { get; set; }
 
     /// <summary>
     /// Whether an id is one that Akka reserves, other than those for JSON, Protobuf, bytes and primitives. Those serializers read Akka's
     /// own messages. They resolve actors and run further serializers, so they must not even begin to read a caller's command.
     /// </summary>
-    public static bool IsForAkkasMessages(int serializerId) => serializerId is >= 0 and <= 40 and not (JsonSerializerId or 2 or 4 or 17);
+    public static bool IsForAkkasMessages(int serializerId) =>
+        serializerId is >= 0 and <= MaxAkkaId and not (JsonSerializerId or 2 or 4 or 17);
 
     /// <summary>Checks that a command or query type and its result type can be serialized.</summary>
     public void Check(Type request) => FormatOf(request);
 
-    public Command Encode(object request)
+    /// <summary>Serializes a command, a query or an event.</summary>
+    /// <param name="request">The value.</param>
+    /// <param name="isEarly">Whether it is part of an entry from before <see cref="ClusterFormat.ExactValues"/>, which let it change.</param>
+    public Command Encode(object request, bool isEarly = false)
     {
         if (request is EntityMessage entity)
         {
-            return EntityPayload.Wrap(entity.Id, Encode(entity.Message));
+            return EntityPayload.Wrap(entity.Id, Encode(entity.Message, isEarly));
         }
 
-        var format = FormatOf(request.GetType());
-        var (id, manifest, data) = Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands, int.MaxValue);
-        return new Command(id, manifest, data);
+        var type = request.GetType();
+        var format = FormatOf(type);
+        var options = isEarly ? RaftJson.EarlyCommands : RaftJson.Commands;
+        var payload = Write(request, format.Serializer, type, format.Name, options, int.MaxValue);
+        if (!isEarly && ChangeOf(request, format.Serializer, type, payload, options) is { } change)
+        {
+            throw new SerializationException(change);
+        }
+
+        return new Command(payload.SerializerId, payload.Manifest, payload.Data) { Defaults = format.Defaults };
     }
 
     /// <summary>Serializes a result. Returns a <c>NoResultAnswer</c> if the result is too large or not serializable.</summary>
@@ -76,6 +95,12 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
 
         var payload = Write(result, serializer, type, (declared ?? type).ToString(), RaftJson.Results, maxBytes);
+        if (ChangeOf(result, serializer, type, payload, RaftJson.Results) is { } change)
+        {
+            OnResultRefused?.Invoke(change);
+            throw new SerializationException(change);
+        }
+
         try
         {
             // Accept a result of another type if its JSON can be read as the declared type, such as an int for a decimal.
@@ -125,7 +150,14 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
     }
 
-    public static object Read(ReadOnlyMemory<byte> json, Type type, JsonSerializerOptions options)
+    /// <summary>Reads the JSON of a command, a query or an event, unless its writer had other default values.</summary>
+    public static object Read(Command typed, Type type, JsonSerializerOptions options)
+    {
+        DefaultValues.RequireSame(type, typed.Defaults);
+        return Read(typed.Data, type, options);
+    }
+
+    private static object Read(ReadOnlyMemory<byte> json, Type type, JsonSerializerOptions options)
     {
         try
         {
@@ -169,7 +201,31 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
         catch (Exception cause) when (cause is not SerializationException)
         {
-            throw new SerializationException($"{value.GetType()} cannot be serialized: {FailureText.MessageOf(cause)}", cause);
+            throw new SerializationException(JsonFailure.OfWriting(value.GetType(), cause), cause);
+        }
+    }
+
+    /// <summary>Says how a value would change on its way, or returns null.</summary>
+    private string? ChangeOf(object value, Serializer? serializer, Type type, Payload written, JsonSerializerOptions options)
+    {
+        // Protobuf and Akka's own serializers are as exact as ours, except Akka's one for JSON.
+        var isExact = serializer is IExactSerializer or { Identifier: >= 0 and <= MaxAkkaId and not JsonSerializerId };
+        if (isExact || (serializer is not null && value is Google.Protobuf.IMessage))
+        {
+            return null;
+        }
+
+        var slot = serializer is null ? Slot.ForJson(type, ValueUse.Message) : Slot.ForSerializer(value.GetType());
+        var (id, manifest, data) = written;
+        try
+        {
+            return RoundTrip.ChangeOf(
+                value, slot, () => id == TypedJsonId ? Read(data, slot.Declared, options) : Decode(id, manifest, data));
+        }
+        catch (Exception cause) when (cause is not SerializationException)
+        {
+            // The user's getters and enumerators can throw anything.
+            throw new SerializationException($"{slot.TypeName} cannot be compared with its copy: {FailureText.MessageOf(cause)}", cause);
         }
     }
 
@@ -226,7 +282,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
 
         JsonShape.Check(type);
-        return new RequestFormat(null, name, result);
+        return new RequestFormat(null, name, result, DefaultValues.Write(DefaultValues.Of(type)));
     }
 
     // Compare identifiers, not instances: Akka recreates all serializers when an extension adds configuration.
@@ -252,5 +308,5 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         },
         system);
 
-    private sealed record RequestFormat(Serializer? Serializer, string Name, Type? Result);
+    private sealed record RequestFormat(Serializer? Serializer, string Name, Type? Result, string? Defaults = null);
 }

@@ -252,7 +252,11 @@ internal static partial class ProtoReader
     private static partial UnknownOutcome ReadUnknownOutcome(Proto.Failure failure);
     private static partial SessionCommand Read(Proto.SessionCommand command);
     private static partial Forwarding Read(Proto.Forwarding route);
+
+    [MapProperty(nameof(command.Defaults), nameof(Command.Defaults), Use = nameof(ReadDefaults))]
     private static partial Command Read(Proto.Payload command);
+
+    [MapperIgnoreSource(nameof(result.Defaults))]
     private static partial Payload? ReadResult(Proto.Payload? result);
 
     [MapperIgnoreSource(nameof(message.Entries))]
@@ -277,11 +281,19 @@ internal static partial class ProtoReader
         }),
     ];
 
+    [UserMapping(Default = false)]
+    private static string? ReadDefaults(string defaults) => defaults.Length == 0 ? null : defaults;
+
     private static EntryPayload Read(Proto.Entry entry) => entry switch
     {
         { SessionCommand: { } command } => Read(command),
         { Command: { } command } => Read(command),
-        { HasNoOp: true } => new NoOp { LeaderBuildId = Number(entry.LeaderBuildId), LeaderMark = Number(entry.LeaderMark) },
+        { HasNoOp: true } => new NoOp
+        {
+            LeaderBuildId = Number(entry.LeaderBuildId),
+            LeaderMark = Number(entry.LeaderMark),
+            Defaults = ReadDefaults(entry.LeaderDefaults),
+        },
         { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
         { OpenSession: { } open } => new OpenSession(Time(open.Timeout), Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),

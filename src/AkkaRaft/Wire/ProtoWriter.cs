@@ -215,7 +215,11 @@ internal static partial class ProtoWriter
     private static partial Proto.StartAcknowledged Write(StartAcknowledged message);
     private static partial Proto.JoinRequest Write(JoinRequest message);
     private static partial Proto.JoinReply Write(JoinReply message);
+
+    [MapperIgnoreTarget(nameof(Proto.Payload.Defaults))]
     private static partial Proto.Payload? Write(Payload? result);
+
+    [MapProperty(nameof(command.Defaults), nameof(Proto.Payload.Defaults), Use = nameof(WriteDefaults))]
     private static partial Proto.Payload ContentOf(Command command);
     private static partial Proto.SessionCommand ContentOf(SessionCommand command);
     private static partial Proto.QueryRequest ContentOf(QueryRequest request);
@@ -236,11 +240,20 @@ internal static partial class ProtoWriter
         return result;
     }
 
+    [UserMapping(Default = false)]
+    private static string WriteDefaults(string? defaults) => defaults ?? "";
+
     private static Proto.Entry Write(EntryPayload payload) => payload switch
     {
         SessionCommand command => new() { SessionCommand = ContentOf(command) },
         Command command => new() { Command = ContentOf(command) },
-        NoOp noOp => new() { NoOp = true, LeaderBuildId = noOp.LeaderBuildId, LeaderMark = noOp.LeaderMark },
+        NoOp noOp => new()
+        {
+            NoOp = true,
+            LeaderBuildId = noOp.LeaderBuildId,
+            LeaderMark = noOp.LeaderMark,
+            LeaderDefaults = WriteDefaults(noOp.Defaults),
+        },
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
         OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id.Value } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },

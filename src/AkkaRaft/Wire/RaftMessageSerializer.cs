@@ -9,7 +9,7 @@ using Google.Protobuf;
 namespace AkkaRaft.Wire;
 
 /// <summary>Serializes AkkaRaft's messages and journal records with Protobuf. It accepts only a fixed list of manifests.</summary>
-internal sealed class RaftMessageSerializer : SerializerWithStringManifest
+internal sealed class RaftMessageSerializer : SerializerWithStringManifest, IExactSerializer
 {
     /// <summary>The serializer's identifier, which is part of each message and of each record in a journal.</summary>
     public const int Id = 120;

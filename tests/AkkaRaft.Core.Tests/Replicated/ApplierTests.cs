@@ -278,6 +278,8 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
     void IStateMachineCode<string>.RequireVersion(int version) => Assert.InRange(version, 1, 2);
 
+    void IStateMachineCode<string>.RequireDefaults(string defaults) => _list.Add($"defaults {defaults}");
+
     void IStateMachineCode<string>.UseVersion(int version) => Assert.InRange(version, 1, 2);
 
     void IStateMachineCode<string>.Migrate(int version) => _list.Add($"rules {version}");

@@ -111,6 +111,8 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     {
     }
 
+    public void RequireDefaults(string defaults) => throw new InvalidOperationException("No simulated build has default values.");
+
     public void RequireVersion(int version)
     {
         if (version > _server.Build.LatestVersion)

@@ -7,6 +7,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using AkkaRaft.Tests.Server.Applying;
+using AkkaRaft.Tests.Wire.RoundTrips;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Tests.Wire;
@@ -18,8 +19,6 @@ public sealed partial class JsonTests
     [InlineData(typeof(Box<object>), "Box<Object>.Value cannot be stored as JSON: an object is read back as a JsonElement")]
     [InlineData(typeof(List<BigInteger>), "would be lost")]
     [InlineData(typeof(PriorityQueue<int, int>), "would be lost")]
-    [InlineData(typeof(ImmutableStack<int>), "reverse order")]
-    [InlineData(typeof(SortedDictionary<string, Stack<int>>), "reverse order")]
     [InlineData(typeof(FrozenSet<int>), "FrozenSet<Int32> cannot be stored")]
     [InlineData(typeof(Dictionary<Box<int>, int>), "cannot be a key")]
     [InlineData(typeof(Box<IDisposable>), "must list its types")]
@@ -50,8 +49,8 @@ public sealed partial class JsonTests
 
         Assert.Equal((StringComparer.Ordinal, 2), (map.KeyComparer, map["B"].Value));
         Assert.Same(StringComparer.Ordinal, Copy(new SortedSet<string>(["a"], StringComparer.Ordinal)).Comparer);
-        Assert.Contains("comparer", ProblemOf(new SortedSet<string>()));
-        Assert.Contains("comparer", ProblemOf(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase)));
+        Assert.Contains("comparer", HeldState.RefusalOf(new SortedSet<string>()));
+        Assert.Contains("comparer", HeldState.RefusalOf(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase)));
     }
 
     [Fact]
@@ -109,8 +108,6 @@ public sealed partial class JsonTests
         Assert.Same(Context.Default, RaftJson.Commands.GetTypeInfo(typeof(Generated)).OriginatingResolver);
         Assert.Throws<JsonException>(() => ReadAs<Generated>(new Box<int>(1)));
     }
-
-    private static string? ProblemOf<T>(T value) => StateCheck.ProblemOf(value, typeof(T));
 
     private static UInt128 Digest<T>(T value) => ValueDigest.Of(value, typeof(T));
 

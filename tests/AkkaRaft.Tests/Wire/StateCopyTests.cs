@@ -3,6 +3,7 @@ using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using AkkaRaft.Tests.Wire.RoundTrips;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Tests.Wire;
@@ -67,7 +68,7 @@ public sealed class StateCopyTests
         var tally = new Tally([1]);
         var state = ImmutableList.Create(tally, tally);
 
-        Assert.Contains("are the same Tally", StateCheck.ProblemOf(state, state.GetType()));
+        Assert.Contains("is the same mutable object as", HeldState.RefusalOf(state));
     }
 
     [Fact]
@@ -75,7 +76,7 @@ public sealed class StateCopyTests
     {
         var bookings = ImmutableList.Create(new Booking(new Seat("ann"), new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Local)));
 
-        Assert.Contains("is a local time", StateCheck.ProblemOf(bookings, bookings.GetType()));
+        Assert.Contains("is a local time", HeldState.RefusalOf(bookings));
     }
 
     [Theory]

@@ -95,7 +95,7 @@ internal static class StoredValues
     public static Gen<EntryPayload> Payloads { get; } = Gen.OneOf(
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance, Resync.Instance),
-        Counts.Select(EntryPayload (buildId) => new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2 }),
+        Counts.Select(EntryPayload (buildId) => new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2, Defaults = $"{buildId}" }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         from times in Times.ArrayOf(2)
         from part in Gen.Elements(TimedPart.Sessions, TimedPart.StateMachine)
@@ -199,6 +199,7 @@ internal static class StoredValues
             LastDecided = decided,
             LastFailedTimer = index,
             Leader = new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2 },
+            Defaults = buildId % 2 == 0 ? null : $"{buildId}",
             Context = context,
         };
 

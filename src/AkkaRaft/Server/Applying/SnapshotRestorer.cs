@@ -66,7 +66,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
             using var file = KnownFile.OpenToRead(path);
             return Read(file, path, rows);
         }
-        catch (Exception cause) when (cause is not (UnsupportedVersionException or StorageEngineException))
+        catch (Exception cause) when (cause is not (UnsupportedVersionException or RaftConfigurationException or StorageEngineException))
         {
             throw new InvalidDataException($"The snapshot {path} cannot be restored: {FailureText.MessageOf(cause)}", cause);
         }
@@ -77,6 +77,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         using var stoppable = new StoppableStream(file, _stopped);
         var reader = new SnapshotFileReader(stoppable);
         stateMachines.RequireVersion(reader.Header.StateMachineVersion);
+        stateMachines.Defaults.RequireOfSnapshot(reader.Header.Defaults);
         var machine = stateMachines.Create() as ISnapshotStateMachine
             ?? throw new NotSupportedException("the state machine does not support snapshots");
         if (reader.Header.LinkedFiles.Count == 0)

@@ -29,7 +29,6 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly ITimeProvider _clock;
     private readonly LocalServer _server;
     private readonly DigestRunner _digests;
-    private readonly StateChecks _checks;
     private readonly UserStateMachine _user;
     private readonly MarkSlot _mark;
     private readonly ReplyBatcher _replies;
@@ -67,7 +66,6 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _clock = setup.Hooks.SchedulerOf(Context.System);
         _diagnostics = diagnostics;
         _digests = new DigestRunner(self, Context.Parent, setup.Background);
-        _checks = new StateChecks(Context.Parent, setup.Background);
         _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer);
         _mark = setup.Mark;
         _applier = new Applier<Answer>(_user.State, this, mark: default);
@@ -420,11 +418,6 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         try
         {
-            if (request.WithCheck)
-            {
-                _checks.Begin(_user.Machine);
-            }
-
             request.Store.Tell(_user.Capture(isBackup: false), Context.Parent);
         }
         catch (Exception cause)

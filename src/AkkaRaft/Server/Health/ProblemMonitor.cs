@@ -32,7 +32,6 @@ internal sealed class ProblemMonitor(
         ended: kind => server.Logger.ProblemEnded(server.CurrentTerm, kind));
 
     private bool? _serves;
-    private string? _stateProblem;
 
     private ServerId Id => setup.Settings.ServerId;
 
@@ -67,9 +66,6 @@ internal sealed class ProblemMonitor(
     {
         switch (report)
         {
-            case StateChecked check:
-                OnStateChecked(check.Problem);
-                break;
             case AlarmChanged changed:
                 server.Problems.Update(ProblemKind.Alarm, changed.Alarm);
                 break;
@@ -85,21 +81,6 @@ internal sealed class ProblemMonitor(
         var all = Current();
         _log.Update([.. all.Where(problem => !LoggedElsewhere.Contains(problem.Kind))]);
         return all;
-    }
-
-    private void OnStateChecked(string? problem)
-    {
-        if (problem is null)
-        {
-            server.Problems.Clear(ProblemKind.StateNotRestorable);
-        }
-        else if (problem != _stateProblem)
-        {
-            server.Logger.StateWouldChange(server.CurrentTerm, problem);
-            server.Problems.Report(ProblemKind.StateNotRestorable, $"the state would not survive a snapshot: {problem}");
-        }
-
-        _stateProblem = problem;
     }
 
     /// <summary>Describes the protocol's verdict, with the worst reason last.</summary>

@@ -75,7 +75,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     {
         Logger.Stops(CurrentTerm, why, cause);
         var isFinal = cause is InvariantViolationException or DataDamagedException or FileGoneException or SerializationException
-            or UnsupportedVersionException;
+            or UnsupportedVersionException or RaftConfigurationException;
         _supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal, cause is StorageEngineException));
     }
 

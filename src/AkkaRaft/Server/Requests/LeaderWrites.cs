@@ -104,8 +104,15 @@ internal sealed class LeaderWrites(
     }
 
     /// <summary>The leader chooses a session's id, so that no client can guess that of another.</summary>
-    private EntryPayload EntryFor(PendingRequest request) =>
-        request.Entry is OpenSession open ? open with { Id = new SessionId(setup.Hooks.NewId()) } : access.EntryFor(request);
+    private EntryPayload EntryFor(PendingRequest request) => access.EntryFor(request) switch
+    {
+        OpenSession open => open with { Id = new SessionId(setup.Hooks.NewId()) },
+
+        // The client's default values have proved to be the leader's, and the log has those once.
+        Command { Defaults: not null } command => command with { Defaults = null },
+        SessionCommand { Command.Defaults: not null } entry => entry with { Command = entry.Command with { Defaults = null } },
+        var entry => entry,
+    };
 
     private IReadOnlyList<RaftInput> InputsFor(PendingRequest write, TimeSpan now)
     {

@@ -1,5 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Data;
 
 namespace AkkaRaft.Server;
 
@@ -8,7 +9,8 @@ internal interface ISnapshotOutcome;
 
 internal sealed record SnapshotWritten(SnapshotMetadata Snapshot, TimeSpan Took) : ISnapshotOutcome;
 
-internal sealed record SnapshotNotWritten(string Why) : ISnapshotOutcome;
+/// <summary>A snapshot has failed. It has a <c>Refusal</c> if the state itself is the cause.</summary>
+internal sealed record SnapshotNotWritten(string Why, SnapshotRefusal? Refusal = null) : ISnapshotOutcome;
 
 internal sealed record ChunkRead(SendSnapshotChunk Chunk, byte[] Data) : ISnapshotOutcome;
 

@@ -21,7 +21,7 @@ internal sealed class SnapshotCoordinator
     private volatile DurableFile? _writing;
     private long _failedChunks;
     private bool _isUnsupported;
-    private TimeSpan? _checkedAt;
+    private TimeSpan _capturedAt;
 
     /// <summary>The latest snapshot at the time when the server last began to take one.</summary>
     private SnapshotMetadata? _latestAtCapture;
@@ -36,6 +36,7 @@ internal sealed class SnapshotCoordinator
         _peers = peers;
         _stateMachine = stateMachine;
         _replica = setup.Replica;
+        Refused = new RefusedSnapshots(server);
         _hasRowsOnDisk = setup.Settings.StorageEngine is not null;
         if (setup.Settings.SnapshotDirectory.Length > 0)
         {
@@ -49,6 +50,8 @@ internal sealed class SnapshotCoordinator
 
     public IActorRef? StoreActor { get; }
 
+    public RefusedSnapshots Refused { get; }
+
     public bool TakesSnapshots => StoreActor is not null && !_isUnsupported;
 
     public long Failures { get; private set; }
@@ -60,14 +63,9 @@ internal sealed class SnapshotCoordinator
 
     public void Capture(TakeSnapshot take)
     {
-        var withCheck = _checkedAt is not { } last || _server.Now - last >= _server.Protocol.StateScanInterval;
-        if (withCheck)
-        {
-            _checkedAt = _server.Now;
-        }
-
+        _capturedAt = _server.Now;
         _latestAtCapture = _server.Protocol.Snapshot;
-        Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!, withCheck));
+        Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!));
     }
 
     public void ReadChunk(SendSnapshotChunk chunk)
@@ -96,7 +94,7 @@ internal sealed class SnapshotCoordinator
         }
     }
 
-    /// <summary>Does what state on disk needs from time to time.</summary>
+    /// <summary>Does what state on disk and a refused snapshot need from time to time.</summary>
     public IReadOnlyList<RaftInput> OnTick()
     {
         // A server whose damage is only in rows that nobody reads is still of use. The others may need its vote to fill an empty member.
@@ -110,7 +108,7 @@ internal sealed class SnapshotCoordinator
 
         // Each start would have to load all rows of a plain snapshot again. If this attempt fails, the next snapshot is due as usual.
         var needsLinked = _hasRowsOnDisk && _server.Protocol.Snapshot is { LinkedBytes: 0 } plain && plain != _latestAtCapture;
-        return needsLinked ? [new SnapshotRequested(_server.Now)] : [];
+        return needsLinked || Refused.TakeRetry() ? [new SnapshotRequested(_server.Now)] : [];
     }
 
     public void Free(Compact compact)
@@ -130,9 +128,18 @@ internal sealed class SnapshotCoordinator
                 _server.Diagnostics.SnapshotTaken(written.Snapshot, written.Took);
                 _server.Logger.SnapshotTaken(_server.CurrentTerm, written.Snapshot, written.Took);
                 _server.Problems.Update(ProblemKind.SnapshotsFail, _damage);
+                Refused.OnKept(written.Snapshot.LastIncludedIndex);
                 return [new SnapshotTaken(_server.Now, written.Snapshot)];
             case SnapshotNotWritten unwritten:
-                _server.Logger.SnapshotFailed(_server.CurrentTerm, unwritten.Why);
+                if (unwritten.Refusal is { } refusal)
+                {
+                    Refused.OnRefused(refusal, took: _server.Now - _capturedAt);
+                }
+                else
+                {
+                    _server.Logger.SnapshotFailed(_server.CurrentTerm, unwritten.Why);
+                }
+
                 _server.Problems.Report(ProblemKind.SnapshotsFail, $"{_server.Id} cannot take a snapshot: {unwritten.Why.TrimEnd('.')}");
                 Failures++;
                 return [new SnapshotFailed(_server.Now)];
@@ -162,6 +169,7 @@ internal sealed class SnapshotCoordinator
                 _server.Diagnostics.SnapshotReceived(stored.Snapshot, _server.Now);
                 _server.Logger.SnapshotReceived(_server.CurrentTerm, stored.Snapshot, _server.Protocol.Leader);
                 _server.Problems.Clear(ProblemKind.SnapshotsFail);
+                Refused.OnKept(stored.Snapshot.LastIncludedIndex);
                 return [new SnapshotReceived(_server.Now, stored.Snapshot)];
             case SnapshotNotStored unstored:
                 CountFailedChunk($"cannot store a {unstored.Snapshot}: {unstored.Why}");
@@ -196,8 +204,8 @@ internal sealed class SnapshotCoordinator
     }
 }
 
-/// <summary>Asks for a snapshot. <c>WithCheck</c> also checks that the state would come back from it unchanged.</summary>
-internal sealed record CaptureState(LogIndex AtLeast, IActorRef Store, bool WithCheck);
+/// <summary>Asks for a snapshot.</summary>
+internal sealed record CaptureState(LogIndex AtLeast, IActorRef Store);
 
 /// <summary>The state machine does not support snapshots.</summary>
 internal sealed record StateNotCaptured : ISnapshotOutcome;

@@ -99,7 +99,10 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
 
         var latest = open.Known.SkipLast(errors.Count).LastOrDefault();
-        return new SnapshotsOpened(null, errors, latest is null ? null : _folder.HeaderOf(latest));
+        return new SnapshotsOpened(null, errors, latest is null ? null : _folder.HeaderOf(latest))
+        {
+            RefusedSnapshot = SnapshotRefusal.ReadFrom(path),
+        };
     }
 
     private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(
@@ -119,6 +122,10 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             Folder.Keep(snapshot, file, request.Saved?.Folder);
             return new SnapshotWritten(snapshot, watch.Elapsed);
         }
+        catch (UnrestorableStateException cause)
+        {
+            return Remember(new SnapshotRefusal(request.Header.LastIncludedIndex, FailureText.MessageOf(cause)));
+        }
         catch (Exception cause)
         {
             // The server can continue without this snapshot, whatever the cause.
@@ -127,6 +134,19 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         finally
         {
             _onWriting(null);
+        }
+    }
+
+    private SnapshotNotWritten Remember(SnapshotRefusal refusal)
+    {
+        try
+        {
+            Folder.Keep(refusal);
+            return new SnapshotNotWritten(refusal.Problem, refusal);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            return new SnapshotNotWritten($"{refusal.Problem} A restart will forget this: {cause.Message}", refusal);
         }
     }
 
@@ -192,4 +212,8 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
 
 /// <summary>The reply to OpenSnapshots. <c>Errors</c> has one error for each snapshot that had to be skipped, newest first.</summary>
-internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Errors, SnapshotHeader? Latest = null);
+internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Errors, SnapshotHeader? Latest = null)
+{
+    /// <summary>The last snapshot that was refused, if none has been kept since.</summary>
+    public SnapshotRefusal? RefusedSnapshot { get; init; }
+}

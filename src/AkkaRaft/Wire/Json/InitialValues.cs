@@ -17,17 +17,31 @@ internal static class InitialValues
             return [];
         }
 
+        // Two instances tell a constant from a counter or a random number.
+        var first = SampleOf(info);
+        var second = SampleOf(info);
         try
         {
-            // Two instances tell a constant from a counter or a random number.
-            var first = Create(info);
-            var second = Create(info);
             return first is null || second is null ? [] : [.. info.Properties.Select(property => ValueOf(property, first, second))];
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
-            // The user's code refuses default arguments, and does so on every server. Only zero then counts as unset.
+            // The user's getter refuses an empty instance, and does so on every server. Only zero then counts as unset.
             return [];
+        }
+    }
+
+    /// <summary>Creates an instance as reading JSON does, with zeros for its arguments. Returns null if that is impossible.</summary>
+    public static object? SampleOf(JsonTypeInfo info)
+    {
+        try
+        {
+            return Create(info);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // The user's constructor refuses such arguments, and does so on every server.
+            return null;
         }
     }
 

@@ -7,7 +7,10 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace AkkaRaft.Wire.Json;
 
-/// <summary>Checks that a type survives a JSON round trip. For many types, System.Text.Json silently loses data.</summary>
+/// <summary>
+/// Checks at the start that JSON has a place for each member of a type, and can create it. Whether a value comes back equal shows only
+/// when it is read back.
+/// </summary>
 internal sealed class JsonShape
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
@@ -20,7 +23,7 @@ internal sealed class JsonShape
     /// <summary>Whether a value, or anything in it, can be changed in place.</summary>
     public bool IsMutable { get; private set; }
 
-    /// <exception cref="SerializationException">A value would not come back unchanged. The message names the member.</exception>
+    /// <exception cref="SerializationException">The type cannot be stored. The message names the member.</exception>
     public static JsonShape Check(Type type) => Checked.GetOrAdd(type, root =>
     {
         var shape = new JsonShape();
@@ -46,7 +49,7 @@ internal sealed class JsonShape
         try
         {
             var info = RaftJson.States.GetTypeInfo(type);
-            if (WhyChanged(info) is { } why)
+            if (WhyUnstorable(info) is { } why)
             {
                 throw new NotSupportedException(why);
             }
@@ -80,7 +83,7 @@ internal sealed class JsonShape
         }
     }
 
-    private static string? WhyChanged(JsonTypeInfo info)
+    private static string? WhyUnstorable(JsonTypeInfo info)
     {
         var type = info.Type;
         var name = NameOf(info.Type);
@@ -89,8 +92,6 @@ internal sealed class JsonShape
             _ when type == typeof(object) => "an object is read back as a JsonElement. Declare its type.",
             _ when type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) || type == typeof(nint)
                 || (type.IsArray && !type.IsSZArray) => $"System.Text.Json does not support {name}.",
-            { Kind: JsonTypeInfoKind.Enumerable } when type.Name.EndsWith("Stack`1", StringComparison.Ordinal) =>
-                $"{name} is read back in reverse order. Use a list.",
             { KeyType: { } key } when key == typeof(object) || RaftJson.States.GetTypeInfo(key).Kind != JsonTypeInfoKind.None =>
                 $"{NameOf(key)} cannot be a key. Use a string, a number, a Guid or an enum.",
             { Kind: not JsonTypeInfoKind.Object } => null,
@@ -100,8 +101,7 @@ internal sealed class JsonShape
             { CreateObject: null, ConstructorAttributeProvider: null } =>
                 $"{name} needs one public constructor, or one with [JsonConstructor].",
             _ when FieldsOf(type).FirstOrDefault(field => !IsRestored(field, info)) is { } lost =>
-                $"{name}.{MemberOf(lost)} would be lost. Make it a constructor parameter or a public init property, mark it with"
-                + " [JsonInclude] or [JsonIgnore], or add a [JsonConverter].",
+                $"{name}.{MemberOf(lost)} would be lost. {AdviceFor(lost, info)}.",
             { ConstructorAttributeProvider: ConstructorInfo constructor } when constructor.GetParameters().FirstOrDefault(
                 parameter => info.Properties.All(property => property.AssociatedParameter?.Name != parameter.Name)) is { } unbound =>
                 $"the constructor parameter {unbound.Name} of {name} needs a property of the same name and type.",
@@ -109,11 +109,23 @@ internal sealed class JsonShape
         };
     }
 
+    private static string AdviceFor(FieldInfo lost, JsonTypeInfo info)
+    {
+        // A struct always has a constructor without parameters, and System.Text.Json prefers that.
+        var isParameter = info.CreateObject is not null && info.Type.GetConstructors().SelectMany(each => each.GetParameters())
+            .Any(parameter => MemberOf(lost).Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+        return isParameter
+            ? "Mark its constructor with [JsonConstructor], or a primary constructor's type with [method: JsonConstructor], and give each"
+                + " parameter a public property"
+            : "Make it a constructor parameter or a public init property, mark it with [JsonInclude] or [JsonIgnore], or add a"
+                + " [JsonConverter]";
+    }
+
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : [.. type.GetFields(Declared), .. FieldsOf(type.BaseType)];
 
     /// <summary>Whether a field, or the property that it backs, has <c>[JsonIgnore]</c>.</summary>
-    public static bool IsIgnored(FieldInfo field) => field.DeclaringType!.GetMember(MemberOf(field), Declared | BindingFlags.IgnoreCase)
+    private static bool IsIgnored(FieldInfo field) => field.DeclaringType!.GetMember(MemberOf(field), Declared | BindingFlags.IgnoreCase)
         .Append(field)
         .Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Always);
 
@@ -121,7 +133,7 @@ internal sealed class JsonShape
         property.AttributeProvider is MemberInfo member && MemberOf(member).Equals(MemberOf(field), StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the member that a field backs, such as Total for <c>&lt;Total&gt;k__BackingField</c> or <c>m_Total</c>.</summary>
-    private static string MemberOf(MemberInfo field) => field.Name switch
+    public static string MemberOf(MemberInfo field) => field.Name switch
     {
         ['<', .. var rest] => rest.Split('>')[0],
         ['m', '_', .. var rest] => rest,

@@ -73,7 +73,7 @@ internal static class ValueDigest
         JsonSerializer.SerializeToUtf8Bytes(value, info) is not [(byte)'0'] and var json ? XxHash128.HashToUInt128(json) : 0;
 
     private static Shape ShapeOf(Type type) =>
-        Shapes.GetOrAdd(type, static each => new Shape(RaftJson.States.GetTypeInfo(Nullable.GetUnderlyingType(each) ?? each)));
+        Shapes.GetOrAdd(type, static each => new Shape(RaftJson.Digests.GetTypeInfo(Nullable.GetUnderlyingType(each) ?? each)));
 
     private static UInt128 OfObject(object value, Shape declared, Walk walk)
     {

@@ -3,8 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Data;
 using AkkaRaft.StateMachines;
 using AkkaRaft.TestKit;
+using AkkaRaft.Tests.Wire.RoundTrips;
 
 namespace AkkaRaft.Tests.Server.Applying;
 
@@ -57,23 +59,28 @@ public sealed class StateValuesTests
         var tree = new Tree(new SortedDictionary<string, Tree>(StringComparer.Ordinal));
         tree.Children["self"] = tree;
 
-        Assert.Contains("nested more than 50000 levels", ((ICheckedStateMachine)machine).BeginCheck()());
-        Assert.Throws<JsonException>(() => machine.Capture().WriteTo(Stream.Null));
-        Assert.Throws<JsonException>(() => Holding(tree).Capture());
+        var refusal = Assert.Throws<UnrestorableStateException>(() => machine.Capture().WriteTo(Stream.Null));
+
+        Assert.Contains(".Next.Next… is nested too deeply", refusal.Message);
+        Assert.Throws<UnrestorableStateException>(() => Holding(tree).Capture());
     }
 
     [Fact]
     public void The_check_of_an_immutable_state_reads_nothing_between_commands()
     {
-        var finish = ((ICheckedStateMachine)Holding(new Watched())).BeginCheck();
+        using var capture = ((ICheckedStateMachine)Holding(new Watched())).CaptureChecked()!;
         Assert.Equal(0, Watched.Reads);
 
-        Assert.Null(finish());
+        capture.WriteTo(Stream.Null);
         Assert.Equal(1, Watched.Reads);
     }
 
     [Fact]
-    public void An_array_that_was_never_set_does_not_stop_a_snapshot() => Assert.Empty(Restored(default(ImmutableArray<int>)));
+    public void An_array_that_was_never_set_is_refused_and_does_not_stop_a_digest()
+    {
+        Assert.Contains(".Value is an ImmutableArray that was never set", HeldState.RefusalOf(new Box<ImmutableArray<int>>(default)));
+        Assert.Empty(Restored(default(ImmutableArray<int>)));
+    }
 
     [Fact]
     public void A_lost_comparer_does_not_stop_a_digest() =>
@@ -92,12 +99,12 @@ public sealed class StateValuesTests
     }
 
     [Theory]
-    [InlineData("shared", "Shop.ById[7] and Shop.Queue[0] are the same Order")]
-    [InlineData("comparer", "Shop.Names has a comparer")]
+    [InlineData("shared", "Shop.Queue[] is the same mutable object as Shop.ById[].Value")]
+    [InlineData("comparer", "Shop.Names would lose its comparer")]
     [InlineData("sorted", "Shop.ById is a SortedDictionary<Int32, Order>")]
-    [InlineData("local", "Shop.Queue[0].Placed is a local time")]
-    [InlineData("derived", "Shop.Queue[0] is a RushOrder")]
-    [InlineData("cycle", "Shop.Queue[0] and Shop.Queue[0].Next are the same Order")]
+    [InlineData("local", "Shop.Queue[].Placed is a local time")]
+    [InlineData("derived", "Shop.Queue cannot be written: A RushOrder would come back as")]
+    [InlineData("cycle", "Shop.Queue[].Next is Shop.Queue[] again")]
     public async Task The_test_kit_names_the_command_and_the_member_even_if_a_later_command_hides_the_mistake(string mistake, string text)
     {
         var failure = await Assert.ThrowsAsync<RaftTestException>(() => ShopKit.Run(comparesStates: true, mistake, "clear"));
@@ -122,23 +129,23 @@ public sealed class StateValuesTests
     public Task Sharing_what_cannot_change_is_fine() => ShopKit.Run(comparesStates: true, "harmless");
 
     [Fact]
-    public async Task A_server_warns_once_and_still_takes_its_snapshots()
+    public async Task A_server_warns_once_of_the_snapshots_that_it_refuses()
     {
         using var kit = new ShopKit(comparesStates: false);
 
         var warnings = await kit.WarningsOfTwoSnapshots("comparer");
 
-        Assert.Single(warnings, warning => warning.Contains("Shop.Names has a comparer"));
+        Assert.Single(warnings, warning => warning.Contains("Shop.Names would lose its comparer"));
     }
 
     [Fact]
-    public async Task A_rebuild_after_an_exception_loses_what_the_snapshot_has_lost()
+    public async Task A_rebuild_after_an_exception_keeps_what_a_snapshot_would_have_lost()
     {
         using var kit = new ShopKit(comparesStates: false);
         await kit.WarningsOfTwoSnapshots("shared");
 
         Assert.Equal("one order", await kit.QueryAfter("nothing"));
-        Assert.Equal("two orders", await kit.QueryAfter("throw"));
+        Assert.Equal("one order", await kit.QueryAfter("throw"));
     }
 
     private static T Restored<T>(T value)
@@ -298,7 +305,7 @@ public sealed class StateValuesTests
             for (var round = 0; round < 2; round++)
             {
                 await AwaitAnswer(Propose(leader, command));
-                await Await(client.TakeSnapshotAsync(AddressOf(leader)));
+                await Assert.ThrowsAsync<InvalidOperationException>(() => Await(client.TakeSnapshotAsync(AddressOf(leader))));
             }
 
             await Await(() => probe.HasMessages, "a warning");

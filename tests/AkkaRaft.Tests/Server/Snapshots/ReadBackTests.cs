@@ -28,9 +28,10 @@ public abstract class ReadBackTests(Func<IStateMachine> stateMachine) : RaftTest
         foreach (var server in Servers)
         {
             await Assert.ThrowsAsync<InvalidOperationException>(() => Await(TakeSnapshotAsync(server)));
-            var problem = Assert.Single(Status(server).Problems);
-            Assert.Equal(ProblemKind.SnapshotsFail, problem.Kind);
-            Assert.Contains("cannot be read back (ArgumentException: A team needs a member)", problem.Description);
+            var problems = Status(server).Problems;
+            Assert.Equal([ProblemKind.StateNotRestorable, ProblemKind.SnapshotsFail], problems.Select(problem => problem.Kind).Order());
+            Assert.All(
+                problems, each => Assert.Contains("cannot be read back (ArgumentException: A team needs a member)", each.Description));
             Assert.Equal(readable, Status(server).SnapshotIndex);
         }
 

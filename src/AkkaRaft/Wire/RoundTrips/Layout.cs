@@ -1,0 +1,31 @@
+using System.Collections;
+
+namespace AkkaRaft.Wire.RoundTrips;
+
+/// <summary>How to visit the values of one type in one <see cref="Slot"/>.</summary>
+internal abstract class Layout(Type type)
+{
+    public Type Type => type;
+
+    /// <summary>Tells this type from all others in the process.</summary>
+    protected ulong TypeHash { get; } = (ulong)type.TypeHandle.Value;
+
+    public static Layout Of(Type actual, Slot slot)
+    {
+        if (LeafLayout.Handles(actual))
+        {
+            return new LeafLayout(actual);
+        }
+
+        return actual.IsAssignableTo(typeof(IEnumerable)) ? new CollectionLayout(actual, slot) : new ObjectLayout(actual, slot);
+    }
+
+    /// <summary>Whether the value itself can be changed in place, whatever its parts can.</summary>
+    public abstract bool IsMutable(object value);
+
+    /// <summary>Visits the value's parts, and returns its hash.</summary>
+    public abstract ulong Hash(object value, Place place, Fingerprint fingerprint);
+
+    /// <summary>Whether a type belongs to .NET. Its private fields are then none of our business.</summary>
+    protected static bool IsOfFramework(Type candidate) => candidate.Namespace?.Split('.')[0] == nameof(System);
+}
