@@ -170,7 +170,9 @@ public sealed class RaftClient : IDisposable
     /// </exception>
     /// <exception cref="CommandFailedException">The state machine threw an exception. The command had no effect.</exception>
     /// <exception cref="ResultUnavailableException">The command is committed, but its result cannot be delivered.</exception>
-    /// <exception cref="SerializationException">The command or its result type cannot be serialized. Nothing was sent.</exception>
+    /// <exception cref="SerializationException">
+    /// The command would come back changed, or it or its result type cannot be serialized. Nothing was sent.
+    /// </exception>
     public async Task<Committed<T>> ProposeAsync<T>(object command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -221,7 +223,9 @@ public sealed class RaftClient : IDisposable
     /// <param name="contactPoint">The server to query; null for any. Ignored for <see cref="Consistency.Linearizable"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
-    /// <exception cref="SerializationException">The query or its result type cannot be serialized. Nothing was sent.</exception>
+    /// <exception cref="SerializationException">
+    /// The query would come back changed, or it or its result type cannot be serialized. Nothing was sent.
+    /// </exception>
     public async Task<T> QueryAsync<T>(
         object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default) =>
         (await ReadAsync<T>(query, consistency, contactPoint, cancellationToken).ConfigureAwait(false)).Result;
