@@ -105,8 +105,8 @@ public sealed class TableRowsTests : IDisposable
         var ignoringCase = new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase);
 
         Assert.Contains("It has 4194305 bytes, and the limit is 4194304", WhyRefused(new byte[(4 << 20) + 1]));
-        Assert.Contains("cycle", WhyRefused(cycle));
-        Assert.Contains("has a comparer", WhyRefused(ignoringCase));
+        Assert.Contains("contains itself", WhyRefused(cycle));
+        Assert.Contains("would lose its comparer", WhyRefused(ignoringCase));
         Assert.Contains("must not be negative", WhyRefused(new Amount(1) { Value = -1 }));
         Assert.Equal(default, _tables.Totals);
 
