@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Data;
 
 /// <summary>A state cannot be written or read back, or would come back changed. A retry does not help.</summary>
@@ -6,6 +8,11 @@ namespace AkkaRaft.Data;
 internal sealed class UnrestorableStateException(string problem, Exception? cause = null) : Exception(problem, cause)
 {
     /// <summary>Whether an exception comes from the state itself, and not from the disk, a lack of memory or a stop.</summary>
-    public static bool IsFaultOfState(Exception cause) =>
-        cause is not (UnrestorableStateException or IOException or OperationCanceledException or TimeoutException or OutOfMemoryException);
+    public static bool IsFaultOfState(Exception cause) => cause switch
+    {
+        // The user's Restore has asked for more than its WriteTo wrote.
+        EndOfStreamException => true,
+        UnrestorableStateException or IOException or OperationCanceledException or TimeoutException => false,
+        _ => !OutOfMemory.IsCauseOf(cause),
+    };
 }

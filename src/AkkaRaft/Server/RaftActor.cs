@@ -180,6 +180,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
         Command<IMonitorMessage>(OnMonitorMessage);
         Command<IProblemReport>(OnProblemReport);
+        Command<BackupRefused>(refused => _snapshots.Refused.OnFound(refused.Refusal));
         Command<CommandCausedRebuild>(_writes.FailingCallers.OnRebuilt);
         Command<IAdmissionMessage>(OnAdmissionMessage);
         Command<ServerRequest>(request => Step(_operator.Handle(request, Sender)));

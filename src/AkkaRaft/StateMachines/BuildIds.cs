@@ -136,4 +136,7 @@ internal interface IStateMachineWrapper
 
     /// <summary>Whether it holds many entities, so that its commands and queries are <see cref="Messages.EntityMessage"/>s.</summary>
     bool HasEntities { get; }
+
+    /// <summary>Returns the user's state machine, however often it is wrapped.</summary>
+    static IStateMachine Unwrap(IStateMachine machine) => machine is IStateMachineWrapper wrapper ? Unwrap(wrapper.Inner) : machine;
 }

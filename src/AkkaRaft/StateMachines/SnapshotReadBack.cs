@@ -20,8 +20,14 @@ internal static class SnapshotReadBack
             return new WriteSnapshot(header, sessions, capture) { ReadBack = file => file.ReadState(capture.ReadBack) };
         }
 
+        // Nothing tells the state from the other fields of such a class, so only its own digest can show a change.
         var spares = machine as ISpareSource ?? factory;
-        return new WriteSnapshot(header, sessions, machine.Capture()) { ReadBack = file => RestoreSpare(file, spares) };
+        var digest = (IStateMachineWrapper.Unwrap(machine) as IStateDigest)?.Digest;
+        var own = machine.Capture();
+        return new WriteSnapshot(header, sessions, own)
+        {
+            ReadBack = file => RestoreSpare(file, spares, digest ?? (own as IStateDigest)?.Digest),
+        };
     }
 
     private static ICheckedCapture? CaptureChecked(ISnapshotStateMachine machine)
@@ -36,12 +42,19 @@ internal static class SnapshotReadBack
         }
     }
 
-    private static void RestoreSpare(SnapshotFileReader file, ISpareSource spares)
+    private static void RestoreSpare(SnapshotFileReader file, ISpareSource spares, string? digest)
     {
-        if (spares.CreateSpare() is ISnapshotStateMachine spare)
+        if (spares.CreateSpare() is not ISnapshotStateMachine spare)
         {
-            using var disposable = spare as IDisposable;
-            file.Restore(spare);
+            return;
+        }
+
+        using var disposable = spare as IDisposable;
+        file.Restore(spare);
+        if (digest is not null && StateDigests.Of(spare) != digest)
+        {
+            throw new UnrestorableStateException(
+                $"{spare.GetType().Name} has another digest after a restore. Make WriteTo and Restore keep all that the digest covers.");
         }
     }
 

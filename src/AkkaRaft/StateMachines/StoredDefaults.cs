@@ -16,22 +16,18 @@ internal sealed class StoredDefaults
 
     private readonly Lock _gate = new();
     private readonly HashSet<(string Name, Type Type)> _roots = [];
-    private readonly SortedDictionary<string, string> _known = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _known = [];
 
     /// <exception cref="SerializationException">The types have too many default values.</exception>
     public StoredDefaults(IStateMachine machine)
     {
-        while (machine is IStateMachineWrapper wrapper)
-        {
-            machine = wrapper.Inner;
-        }
-
+        machine = IStateMachineWrapper.Unwrap(machine);
         var classes = (machine as IHasVersions)?.Versions.Classes.ToList() ?? [];
         var tables = classes.Select(logic => logic.Class).Append(machine.GetType()).SelectMany(IDeclaredTable.In);
         _roots.UnionWith(TypeSet.Of(machine.CommandType).ByName.Select(command => ($"command {command.Key}", command.Value)));
         _roots.UnionWith(classes.Select(logic => ($"state {logic.FirstVersion}", logic.StateType)));
         _roots.UnionWith(tables.Select(RootOf));
-        OfBuild = DefaultValues.Write(WithOwn(new SortedDictionary<string, string>(StringComparer.Ordinal)));
+        OfBuild = DefaultValues.Write(Own());
     }
 
     /// <summary>The list for this build's first entry as a leader.</summary>
@@ -41,7 +37,7 @@ internal sealed class StoredDefaults
     public string? Capture()
     {
         using var scope = _gate.EnterScope();
-        return DefaultValues.Write(WithOwn(new SortedDictionary<string, string>(_known, StringComparer.Ordinal)), int.MaxValue);
+        return DefaultValues.Write([.. _known.Select(known => new ListedDefault(known.Key, known.Value)), .. Own()], int.MaxValue);
     }
 
     /// <summary>Takes the list of a snapshot that is about to be read.</summary>
@@ -80,7 +76,7 @@ internal sealed class StoredDefaults
         {
             throw new RaftConfigurationException(
                 $"The default value of {changed.Member}",
-                changed.Value,
+                changed.Value ?? "gone",
                 $"it was {stored} when this cluster stored its data. A value at its default is not stored, so that data would change."
                 + $" Put {stored} back, and pass any other value as an argument");
         }
@@ -99,16 +95,6 @@ internal sealed class StoredDefaults
         }
     }
 
-    private SortedDictionary<string, string> WithOwn(SortedDictionary<string, string> defaults)
-    {
-        foreach (var (name, type) in _roots)
-        {
-            foreach (var (path, value) in DefaultValues.Of(type))
-            {
-                defaults.TryAdd($"{name}{Separator}{path}", value);
-            }
-        }
-
-        return defaults;
-    }
+    private IEnumerable<ListedDefault> Own() =>
+        _roots.SelectMany(root => DefaultValues.Of(root.Type).Select(each => each with { Path = $"{root.Name}{Separator}{each.Path}" }));
 }

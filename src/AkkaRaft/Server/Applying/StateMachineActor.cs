@@ -70,7 +70,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _mark = setup.Mark;
         _applier = new Applier<Answer>(_user.State, this, mark: default);
         _replies = new ReplyBatcher(settings, Context.Parent);
-        var backups = new BackupService(settings, _user, Context.System, Timers, () => self.Tell(new RunDueQueries(), self));
+        var backups = new BackupService(
+            settings, _user, Context.System, Timers, Context.Parent, () => self.Tell(new RunDueQueries(), self));
         _events = new EventFeed(settings, _user);
         _origins = stateMachines.EventOrigins;
         var gate = new RequestGate(Context.System, setup, stateMachines);

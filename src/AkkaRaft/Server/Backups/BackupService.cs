@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Data;
 using AkkaRaft.Dispatch;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
@@ -7,7 +8,8 @@ using AkkaRaft.StateMachines;
 namespace AkkaRaft.Server;
 
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
-internal sealed class BackupService(RaftSettings settings, UserStateMachine user, ActorSystem system, ITimerScheduler timers, Action wake)
+internal sealed class BackupService(
+    RaftSettings settings, UserStateMachine user, ActorSystem system, ITimerScheduler timers, IActorRef server, Action wake)
 {
     /// <summary>How many backups a server serves at once. Each keeps a captured state and a buffer of up to 16 MiB in memory.</summary>
     public const int MaxBackups = 4;
@@ -39,7 +41,7 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
                 return BackupPart.Empty;
             case ReadBackup read when backup is not null:
                 var length = Math.Min(read.Length, settings.MaxAnswerBytes - PartOverheadBytes);
-                return backup.Stream.TryRead(Math.Max(0, read.Offset), length) ?? (object)BlockingQuery.Instance;
+                return TryRead(backup.Stream, Math.Max(0, read.Offset), length) ?? (object)BlockingQuery.Instance;
             case DropBackup:
                 Drop(each => each == backup);
                 return null;
@@ -64,6 +66,19 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
     {
         Drop(_ => true);
         _stopping.ForEach(stream => stream.Dispose());
+    }
+
+    private BackupPart? TryRead(BackupStream stream, long offset, int length)
+    {
+        try
+        {
+            return stream.TryRead(offset, length);
+        }
+        catch (UnrestorableStateException refusal)
+        {
+            server.Tell(new BackupRefused(new SnapshotRefusal(stream.Taken.LastIncludedIndex, refusal.Message)), ActorRefs.NoSender);
+            throw;
+        }
     }
 
     private long? RoomForRows() => settings.StorageEngine is null ? null : DiskReserve.RoomIn(settings.SnapshotDirectory, settings);
@@ -118,3 +133,6 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
 }
 
 internal sealed record CheckBackups;
+
+/// <summary>A backup has found that the state would not come back. No snapshot would either.</summary>
+internal sealed record BackupRefused(SnapshotRefusal Refusal);

@@ -20,7 +20,7 @@ internal sealed class RefusedSnapshots(ServerContext server)
     private LogIndex _retryFrom;
     private TimeSpan _retryAt;
 
-    /// <summary>Takes a refusal from before the start. The code may have changed since, so the same state gets another attempt.</summary>
+    /// <summary>Takes a refusal from before the start, or from a backup. A snapshot then confirms and records it, or ends it.</summary>
     public void OnFound(SnapshotRefusal? refusal)
     {
         if (refusal is not null)

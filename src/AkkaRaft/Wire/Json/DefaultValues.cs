@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -17,24 +18,42 @@ internal static class DefaultValues
     /// <summary>The most types that are searched. A generic type can contain ever larger instances of itself.</summary>
     private const int MaxTypes = 1000;
 
+    /// <summary>How often types are searched again under further paths. Types that refer to each other have very many.</summary>
+    private const int MaxRepeats = 2000;
+
     /// <summary>For each type, the last list from another program that agreed with it.</summary>
     private static readonly ConcurrentDictionary<Type, string> Agreed = new();
 
-    private static readonly ConcurrentDictionary<Type, IReadOnlyDictionary<string, string>> ByType = new();
+    private static readonly ConcurrentDictionary<Type, IReadOnlyList<ListedDefault>> ByType = new();
 
-    /// <summary>Returns the default values in a type. A type that it contains twice is listed under its shortest path.</summary>
-    public static IReadOnlyDictionary<string, string> Of(Type root) => ByType.GetOrAdd(root, Find);
+    /// <summary>
+    /// Returns the default values in a type. A type that it contains twice is listed under both paths, because a later build may have two
+    /// types there.
+    /// </summary>
+    public static IReadOnlyList<ListedDefault> Of(Type root) => ByType.GetOrAdd(root, Find);
 
-    /// <summary>Returns a list as text, or null if it is empty.</summary>
-    /// <exception cref="SerializationException">It is too long.</exception>
-    public static string? Write(IReadOnlyDictionary<string, string> defaults, int maxLength = MaxLength)
+    /// <summary>Returns a list as text, or null if it is empty. It has as many of the repeated members as fit.</summary>
+    /// <exception cref="SerializationException">The other members alone are too many.</exception>
+    public static string? Write(IEnumerable<ListedDefault> defaults, int maxLength = MaxLength)
     {
-        var text = defaults.Count == 0 ? null : JsonSerializer.Serialize(defaults, RaftJson.Results);
-        return text?.Length > maxLength
-            ? throw new SerializationException(
-                $"The types have {defaults.Count} default values. Their list has {text.Length} characters, and the limit is {maxLength}."
-                + " Give members that have always existed a value with an initializer instead.")
-            : text;
+        var listed = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var length = 1L;
+        foreach (var (path, value, isRepeated) in defaults.OrderBy(each => each.IsRepeated).DistinctBy(each => each.Path))
+        {
+            length += JsonSerializer.Serialize((string[])[path, value], RaftJson.Results).Length;
+            if (length <= maxLength)
+            {
+                listed.Add(path, value);
+            }
+            else if (!isRepeated)
+            {
+                throw new SerializationException(
+                    $"The types have more than {listed.Count} default values, and their list may have only {maxLength} characters. Give"
+                    + " members that have always existed a value with an initializer instead.");
+            }
+        }
+
+        return listed.Count == 0 ? null : JsonSerializer.Serialize(listed, RaftJson.Results);
     }
 
     /// <exception cref="SerializationException">The text is not a list.</exception>
@@ -61,7 +80,8 @@ internal static class DefaultValues
 
         foreach (var (path, value) in Read(ofWriter))
         {
-            if (At(type, path) is { } own && own.Value != value)
+            // A required member needs no check: without it, the JSON cannot be read.
+            if (At(type, path) is { Value: not null } own && own.Value != value)
             {
                 throw new SerializationException(
                     $"{own.Member} has the default value {own.Value} where it is read, but {value} in the program that wrote it. A value"
@@ -72,7 +92,7 @@ internal static class DefaultValues
         Agreed[type] = ofWriter;
     }
 
-    /// <summary>Returns what the member at a path gets if JSON lacks it. Returns null if it is required, or does not exist.</summary>
+    /// <summary>Returns what the member at a path gets if JSON lacks it. Returns null if it does not exist, or if nobody knows.</summary>
     public static MemberDefault? At(Type root, string path)
     {
         // The path comes from another process, so it must not decide the depth of a recursion.
@@ -86,9 +106,9 @@ internal static class DefaultValues
                 {
                     pending.Push((type, next.Offset + step.Length));
                 }
-                else if (property is not null && OmittedMembers.TryGetAbsent(info!, property, out var value))
+                else if (property is not null)
                 {
-                    return new MemberDefault($"{JsonShape.NameOf(info!.Type)}.{property.Name}", TextOf(value, type));
+                    return DefaultOf(info!, property);
                 }
             }
         }
@@ -96,25 +116,37 @@ internal static class DefaultValues
         return null;
     }
 
-    private static SortedDictionary<string, string> Find(Type root)
+    private static MemberDefault? DefaultOf(JsonTypeInfo info, JsonPropertyInfo property)
     {
-        var defaults = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        var pending = new Queue<(Type Type, string Path)>([(root, "")]);
+        var member = $"{JsonShape.NameOf(info.Type)}.{property.Name}";
+        if (OmittedMembers.TryGetAbsent(info, property, out var value))
+        {
+            return new MemberDefault(member, TextOf(value, property.PropertyType));
+        }
+
+        return OmittedMembers.IsRequired(property) ? new MemberDefault(member, Value: null) : null;
+    }
+
+    private static List<ListedDefault> Find(Type root)
+    {
+        List<ListedDefault> defaults = [];
+        var pending = new Queue<(Type Type, string Path, ImmutableHashSet<Type> Above, bool IsRepeated)>([(root, "", [root], false)]);
         HashSet<Type> seen = [root];
+        var repeats = 0;
         while (seen.Count <= MaxTypes && pending.TryDequeue(out var next))
         {
             var info = InfoOf(next.Type);
             foreach (var (step, type, property) in PartsOf(info))
             {
-                if (property is not null && OmittedMembers.IsOmitted(info!, property)
-                    && OmittedMembers.TryGetAbsent(info!, property, out var value))
+                if (property is not null && OmittedMembers.IsOmitted(info!, property) && DefaultOf(info!, property)?.Value is { } value)
                 {
-                    defaults[next.Path + step] = TextOf(value, type);
+                    defaults.Add(new ListedDefault(next.Path + step, value, next.IsRepeated));
                 }
 
-                if (seen.Add(type))
+                var isRepeated = !seen.Add(type);
+                if (!isRepeated || (!next.Above.Contains(type) && PartsOf(InfoOf(type)).Any() && repeats++ < MaxRepeats))
                 {
-                    pending.Enqueue((type, next.Path + step));
+                    pending.Enqueue((type, next.Path + step, next.Above.Add(type), isRepeated));
                 }
             }
         }
@@ -168,5 +200,8 @@ internal static class DefaultValues
     };
 }
 
-/// <summary>A member, such as <c>Card.Limit</c>, and its default value as text.</summary>
-internal sealed record MemberDefault(string Member, string Value);
+/// <summary>A member, such as <c>Card.Limit</c>, and its default value as text. That is null if the member is required.</summary>
+internal sealed record MemberDefault(string Member, string? Value);
+
+/// <summary>A default value at a path. <c>IsRepeated</c> says that the same member also has a shorter path.</summary>
+internal sealed record ListedDefault(string Path, string Value, bool IsRepeated = false);

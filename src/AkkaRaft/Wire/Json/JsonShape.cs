@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -100,8 +101,8 @@ internal sealed class JsonShape
             _ when type.IsAbstract => info.PolymorphismOptions is null ? $"{name} must list its types with [JsonDerivedType]." : null,
             { CreateObject: null, ConstructorAttributeProvider: null } =>
                 $"{name} needs one public constructor, or one with [JsonConstructor].",
-            _ when FieldsOf(type).FirstOrDefault(field => !IsRestored(field, info)) is { } lost =>
-                $"{name}.{MemberOf(lost)} would be lost. {AdviceFor(lost, info)}.",
+            _ when FieldsOf(type).FirstOrDefault(field => !IsRestored(field, info) && !MayBeSetByCode(field, info)) is { } lost =>
+                $"{name}.{(lost.Name.StartsWith('<') ? MemberOf(lost) : lost.Name)} would be lost. {AdviceFor(lost, info)}.",
             { ConstructorAttributeProvider: ConstructorInfo constructor } when constructor.GetParameters().FirstOrDefault(
                 parameter => info.Properties.All(property => property.AssociatedParameter?.Name != parameter.Name)) is { } unbound =>
                 $"the constructor parameter {unbound.Name} of {name} needs a property of the same name and type.",
@@ -131,6 +132,14 @@ internal sealed class JsonShape
 
     private static bool IsRestored(FieldInfo field, JsonTypeInfo info) => IsIgnored(field) || info.Properties.Any(property =>
         property.AttributeProvider is MemberInfo member && MemberOf(member).Equals(MemberOf(field), StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Whether a private field may be set by the user's constructor, setter or callback. Only a comparison can tell.</summary>
+    private static bool MayBeSetByCode(FieldInfo field, JsonTypeInfo info)
+    {
+        var runsCode = info.OnDeserialized is not null || info.Properties.Any(property => property.AssociatedParameter is not null
+            || (property.AttributeProvider as PropertyInfo)?.SetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == false);
+        return runsCode && !field.IsPublic && !field.Name.StartsWith('<') && info.Type.Namespace?.Split('.')[0] != nameof(System);
+    }
 
     /// <summary>Returns the member that a field backs, such as Total for <c>&lt;Total&gt;k__BackingField</c> or <c>m_Total</c>.</summary>
     public static string MemberOf(MemberInfo field) => field.Name switch

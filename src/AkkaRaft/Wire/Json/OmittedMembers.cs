@@ -82,7 +82,7 @@ internal static class OmittedMembers
     private static JsonParameterInfo? DefaultOf(JsonPropertyInfo property) =>
         property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: true } parameter ? parameter : null;
 
-    private static bool IsRequired(JsonPropertyInfo property) =>
+    public static bool IsRequired(JsonPropertyInfo property) =>
         property.IsRequired || property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false };
 
     private static bool OmitsZero(JsonPropertyInfo property) =>

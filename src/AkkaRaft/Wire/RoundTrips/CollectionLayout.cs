@@ -23,7 +23,7 @@ internal sealed class CollectionLayout : Layout
     {
         var declared = slot.Declared;
         var isOfUser = !IsOfFramework(type) && !type.IsArray && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
-        var isMessage = slot.Use == ValueUse.Message;
+        var isMessage = slot.IsOfMessage;
         _slot = slot;
         _isBehindInterface = declared.IsInterface && IsOfFramework(declared) && declared.IsAssignableTo(typeof(IEnumerable));
         _isUnordered = CollectionTypes.IsKeyed(_isBehindInterface ? declared : type);
@@ -44,6 +44,8 @@ internal sealed class CollectionLayout : Layout
         _items = slot.Part(item, isExact: !_isUnordered || (slot.IsProven && JsonProof.IsPlain(key, mayBeMutable: false)));
     }
 
+    private Trait Comparer => field ??= Trait.ComparerOf(Type);
+
     // All empty arrays of a type are usually one object, and nothing can change it.
     public override bool IsMutable(object value) => _isMutable && value is not Array { Length: 0 };
 
@@ -63,7 +65,7 @@ internal sealed class CollectionLayout : Layout
         var hash = _items.IsPlain ? 0 : HashItems((IEnumerable)value, place, fingerprint);
         foreach (var comparer in UnusualComparersOf(value))
         {
-            fingerprint.Note(Trait.Comparer, place);
+            fingerprint.Note(Comparer, place);
             var ofComparer = fingerprint.Visit(comparer, Slot.ForSerializer(comparer.GetType()), place.Child(".Comparer", 1, null));
             hash = Fingerprint.Mix(hash, ofComparer);
         }
@@ -73,7 +75,7 @@ internal sealed class CollectionLayout : Layout
 
     private IEnumerable<object> UnusualComparersOf(object value)
     {
-        if (!_isBehindInterface || _slot.Use != ValueUse.Message)
+        if (!_isBehindInterface || !_slot.IsOfMessage)
         {
             return CollectionComparers.UnusualOf(value);
         }

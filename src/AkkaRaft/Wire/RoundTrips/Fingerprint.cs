@@ -90,11 +90,11 @@ internal sealed class Fingerprint
             }
 
             // If both members are read-only, nothing can show that they are one object.
-            var isShared = _use != ValueUse.Message && !(first.IsReadOnly && slot.IsReadOnly);
+            var isShared = !slot.IsOfMessage && !(first.IsReadOnly && slot.IsReadOnly);
             if (isShared)
             {
                 HasSharing = true;
-                Note(Trait.SameAs(first.Place), place);
+                Note(Trait.SameAs(first.Place == place ? "another one" : $"{first.Place}"), place);
             }
 
             if (isShared || first.Hash is null)
@@ -104,7 +104,12 @@ internal sealed class Fingerprint
             }
         }
 
-        _mutableObjects[value] = new Sighting(place, slot.IsReadOnly, Hash: null);
+        // Commands may be waiting for this, and most objects cannot lead back to themselves. They need only one entry.
+        if (layout.HasParts)
+        {
+            _mutableObjects[value] = new Sighting(place, slot.IsReadOnly, Hash: null);
+        }
+
         var hash = layout.Hash(value, place, this);
         _mutableObjects[value] = new Sighting(place, slot.IsReadOnly, hash);
         return hash;

@@ -10,11 +10,14 @@ internal abstract class Layout(Type type)
     /// <summary>Tells this type from all others in the process.</summary>
     protected ulong TypeHash { get; } = (ulong)type.TypeHandle.Value;
 
+    /// <summary>Whether <see cref="Hash"/> visits other values.</summary>
+    public virtual bool HasParts => true;
+
     public static Layout Of(Type actual, Slot slot)
     {
         if (LeafLayout.Handles(actual))
         {
-            return new LeafLayout(actual);
+            return new LeafLayout(actual, slot);
         }
 
         return actual.IsAssignableTo(typeof(IEnumerable)) ? new CollectionLayout(actual, slot) : new ObjectLayout(actual, slot);

@@ -14,7 +14,7 @@ namespace AkkaRaft.Wire.RoundTrips;
 /// Hashes a value that has no parts to visit. That includes the classes of .NET and Akka's references: their fields hold caches, or lead to
 /// a whole actor system, so their text stands for them.
 /// </summary>
-internal sealed class LeafLayout(Type type) : Layout(type)
+internal sealed class LeafLayout(Type type, Slot slot) : Layout(type)
 {
     private static readonly Type[] Structs =
     [
@@ -41,6 +41,10 @@ internal sealed class LeafLayout(Type type) : Layout(type)
             case DateTime time when time.Kind == DateTimeKind.Local:
                 fingerprint.Note(Trait.LocalTime, place);
                 break;
+
+            // MessagePack and others mark each time as UTC. Its date and hour stay, and all servers read the same.
+            case DateTime time when slot.Use == ValueUse.ForeignMessage:
+                return Fingerprint.Mix(TypeHash, ContentOf(DateTime.SpecifyKind(time, DateTimeKind.Utc)));
 
             // These have several classes for one value.
             case JsonNode node:

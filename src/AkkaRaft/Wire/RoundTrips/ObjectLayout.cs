@@ -1,3 +1,4 @@
+using System.CodeDom.Compiler;
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -21,27 +22,24 @@ internal sealed class ObjectLayout : Layout
         : base(type)
     {
         var isCollection = type.IsAssignableTo(typeof(IEnumerable));
-        var fields = JsonShape.FieldsOf(type).Where(field => !IsIgnored(field) && !(isCollection && IsOfFramework(field.DeclaringType!)))
-            .ToList();
+        var fields = JsonShape.FieldsOf(type)
+            .Where(field => !IsIgnored(field, slot) && !(isCollection && IsOfFramework(field.DeclaringType!))).ToList();
 
         // A library's type may keep a cache in a private field, which its user cannot mark. If the type says itself what its value is,
         // its hash code stands for those fields.
-        _usesHashCode = HasOwnEquality(type) && fields.RemoveAll(field => !IsVisible(field)) > 0;
+        _usesHashCode = IsOfLibrary(type) && HasOwnEquality(type) && fields.RemoveAll(MayBeCache) > 0;
         _isMutable = !type.IsValueType && fields.Exists(field => !field.IsInitOnly);
         _subclass = type == slot.Declared || slot.IsProven || isCollection ? null : Trait.Is(type, slot.Declared);
 
-        var name = JsonShape.NameOf(type);
-        var advice = isCollection
-            ? $"JSON stores only the items of a collection. Make {name} a class that has the collection as a member"
-            : $"Make the constructor, setter or converter of {name} keep it as it is, and compute values in a static method. If it is only"
-                + " a cache, mark it with [JsonIgnore]";
         var exact = slot.IsProven && !isCollection ? JsonProof.ExactFieldsOf(type) : [];
         _members =
         [
-            .. fields.Select(field => new Member(field, slot.Part(field.FieldType, exact.Contains(field)), advice))
+            .. fields.Select(field => new Member(field, slot.Part(field.FieldType, exact.Contains(field)), AdviceFor(field, slot)))
                 .Where(member => !member.Slot.IsPlain),
         ];
     }
+
+    public override bool HasParts => _members.Length > 0;
 
     public override bool IsMutable(object value) => _isMutable;
 
@@ -52,25 +50,44 @@ internal sealed class ObjectLayout : Layout
             fingerprint.Note(_subclass, place);
         }
 
-        var hash = _usesHashCode ? Fingerprint.Mix(TypeHash, (ulong)value.GetHashCode()) : TypeHash;
+        var hash = TypeHash;
         for (var i = 0; i < _members.Length; i++)
         {
             var member = _members[i];
             hash = Fingerprint.Mix(hash, fingerprint.Visit(member.Read(value), member.Slot, place.Child(member.Step, i, member.Advice)));
         }
 
+        if (_usesHashCode)
+        {
+            var code = (ulong)value.GetHashCode();
+            place.Child(".GetHashCode()", _members.Length, "Give equal values one hash code, and store all that it covers").Add(code);
+            hash = Fingerprint.Mix(hash, code);
+        }
+
         return hash;
     }
 
-    /// <summary>Whether the user has told any serializer to leave a field out. Their attributes all have such names.</summary>
-    private static bool IsIgnored(FieldInfo field) => MembersOf(field).SelectMany(member => member.GetCustomAttributes()).Any(mark =>
-        mark is JsonIgnoreAttribute json
-            ? json.Condition == JsonIgnoreCondition.Always
-            : mark is NonSerializedAttribute || mark.GetType().Name.Contains("Ignore", StringComparison.Ordinal));
+    /// <summary>Whether the user has told the serializer to leave a field out.</summary>
+    private static bool IsIgnored(FieldInfo field, Slot slot) =>
+        MembersOf(field).SelectMany(member => member.GetCustomAttributes()).Any(mark => mark switch
+        {
+            JsonIgnoreAttribute json => json.Condition == JsonIgnoreCondition.Always,
+            NonSerializedAttribute => slot.Use == ValueUse.ForeignMessage || MayBeCache(field),
 
-    private static bool IsVisible(FieldInfo field) => MembersOf(field).Any(member =>
-        member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true }
-        || member.IsDefined(typeof(JsonIncludeAttribute)));
+            // We cannot know which attribute another serializer obeys. They have names such as IgnoreMember and ProtoIgnore.
+            _ => slot.Use == ValueUse.ForeignMessage && mark.GetType().Name is var name
+                && (name.StartsWith("Ignore", StringComparison.Ordinal) || name.EndsWith("IgnoreAttribute", StringComparison.Ordinal)),
+        });
+
+    /// <summary>Whether a field is hidden, and can be filled after the constructor has run.</summary>
+    private static bool MayBeCache(FieldInfo field) =>
+        !(field.IsInitOnly && (field.FieldType.IsValueType || field.FieldType == typeof(string)))
+        && !MembersOf(field).Any(member => member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true }
+            || member.IsDefined(typeof(JsonIncludeAttribute)));
+
+    /// <summary>Whether a type is generated, or comes from an assembly that knows nothing of AkkaRaft.</summary>
+    private static bool IsOfLibrary(Type type) => type.IsDefined(typeof(GeneratedCodeAttribute), inherit: false)
+        || type.Assembly.GetReferencedAssemblies().All(reference => reference.Name != typeof(RaftJson).Assembly.GetName().Name);
 
     /// <summary>Returns a field, and the property that it backs.</summary>
     private static IEnumerable<MemberInfo> MembersOf(FieldInfo field) =>
@@ -78,6 +95,21 @@ internal sealed class ObjectLayout : Layout
 
     private static bool HasOwnEquality(Type type) => type.GetMethod(nameof(GetHashCode), Type.EmptyTypes) is { } method
         && !IsOfFramework(method.DeclaringType!) && !method.IsDefined(typeof(CompilerGeneratedAttribute));
+
+    private string AdviceFor(FieldInfo field, Slot slot)
+    {
+        var name = JsonShape.NameOf(Type);
+        var zeros = (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) == typeof(decimal) ? "Trailing zeros count. " : "";
+        if (slot.Use == ValueUse.ForeignMessage)
+        {
+            return $"{zeros}Make the serializer of {name} store it as it is. If it is only a cache, mark it with [IgnoreDataMember]";
+        }
+
+        return Type.IsAssignableTo(typeof(IEnumerable))
+            ? $"JSON stores only the items of a collection. Make {name} a class that has the collection as a member"
+            : $"{zeros}Make the constructor, setter or converter of {name} keep it as it is, and compute values in a static method."
+                + " If it is only a cache, mark it with [JsonIgnore]";
+    }
 
     private sealed class Member(FieldInfo field, Slot slot, string advice)
     {

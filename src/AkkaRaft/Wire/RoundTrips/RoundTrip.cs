@@ -31,6 +31,9 @@ internal enum ValueUse
     /// <summary>A command, query, result or event. Only what its receiver sees through the declared types counts.</summary>
     Message,
 
+    /// <summary>A message that another serializer writes.</summary>
+    ForeignMessage,
+
     /// <summary>A row. Later commands change it, so it also counts which collections it has, and which objects it shares.</summary>
     Row,
 

@@ -26,6 +26,8 @@ internal sealed class Slot
 
     public ValueUse Use { get; }
 
+    public bool IsOfMessage => Use is ValueUse.Message or ValueUse.ForeignMessage;
+
     /// <summary>Whether System.Text.Json stores the value with a converter of its own, and none of the user's code sees the copy.</summary>
     public bool IsProven { get; }
 
@@ -41,7 +43,7 @@ internal sealed class Slot
     public static Slot ForJson(Type type, ValueUse use) => Of(type, use, isReachedExactly: true);
 
     /// <summary>The slot of a whole message that another serializer writes. Nothing is known about that one.</summary>
-    public static Slot ForSerializer(Type type) => Of(type, ValueUse.Message, isReachedExactly: false);
+    public static Slot ForSerializer(Type type) => Of(type, ValueUse.ForeignMessage, isReachedExactly: false);
 
     /// <summary>The slot of a part of this slot's values. <c>isExact</c> says that the value passes that part on untouched.</summary>
     public Slot Part(Type declared, bool isExact) => Of(declared, Use, IsProven && isExact);

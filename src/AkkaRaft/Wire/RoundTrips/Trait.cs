@@ -14,16 +14,25 @@ internal sealed record Trait(string Loss, string Advice)
 
     public static readonly Trait UnsetArray = new("is an ImmutableArray that was never set, and would come back empty", "Set it to []");
 
-    public static readonly Trait Comparer = new(
-        "would lose its comparer",
-        "Use StringComparer.Ordinal for sorted strings, and otherwise the default comparer. Or let the property set the comparer, as in"
-        + " init => field = new(value, StringComparer.OrdinalIgnoreCase)");
+    public static Trait ComparerOf(Type collection)
+    {
+        var apply = (CollectionTypes.IsImmutable(collection), collection.GenericTypeArguments.Length) switch
+        {
+            (true, 1) => "X.WithComparer(comparer)",
+            (true, _) => "X.WithComparers(comparer)",
+            _ => "new(X, comparer)",
+        };
+        return new Trait(
+            "would lose its comparer",
+            "Use the default one, or StringComparer.Ordinal for sorted strings. Or apply it again when the property X is read back: declare"
+            + $" a positional one as {{ get; init; }} = {apply}; and any other with init => field = {apply.Replace("X", "value")}");
+    }
 
     public static Trait Is(Type actual, Type declared) => new(
         $"is a {JsonShape.NameOf(actual)}, and would come back as another kind of {JsonShape.NameOf(declared)}",
         "Declare the member with the type that it has, or copy the value into the declared type");
 
-    public static Trait SameAs(Place other) => new(
+    public static Trait SameAs(string other) => new(
         $"is the same mutable object as {other}, and would come back as a copy",
         "Make it immutable, as with ImmutableArray<T> for an array, or store it once and refer to it by id");
 

@@ -131,9 +131,30 @@ public sealed class ChangedDefaultTests() : RaftTestKit(stateMachine: () => new 
     [Fact]
     public void A_list_that_would_not_fit_into_a_frame_is_refused()
     {
-        var many = Enumerable.Range(0, 5000).ToDictionary(number => $".Member{number}", _ => "0");
+        var many = Enumerable.Range(0, 5000).Select(number => new ListedDefault($".Member{number}", "0"));
 
-        Assert.Contains("5000 default values", Assert.Throws<SerializationException>(() => DefaultValues.Write(many)).Message);
+        Assert.Contains("default values", Assert.Throws<SerializationException>(() => DefaultValues.Write(many)).Message);
+        Assert.InRange(DefaultValues.Write(many.Select(each => each with { IsRepeated = true }))!.Length, 1, DefaultValues.MaxLength);
+    }
+
+    [Fact]
+    public void A_type_that_was_used_twice_cannot_be_split_into_one_with_another_default()
+    {
+        var former = new StoredDefaults(new WithTable<Pair<Card>>()).OfBuild;
+
+        Assert.Throws<RaftConfigurationException>(() => new StoredDefaults(new WithTable<Pair<RaisedCard>>()).RequireOfLeader(former));
+        new StoredDefaults(new WithTable<Pair<GrownCard>>()).RequireOfLeader(former);
+    }
+
+    [Fact]
+    public void A_default_cannot_be_removed()
+    {
+        var former = new StoredDefaults(new WithTable<Card>()).OfBuild;
+        var strict = new StoredDefaults(new WithTable<StrictCard>());
+
+        var refusal = Assert.Throws<RaftConfigurationException>(() => strict.RequireOfLeader(former));
+
+        Assert.StartsWith("The default value of StrictCard.Limit is gone, but it was 100", refusal.Message);
     }
 
     private async Task Issue()
@@ -155,6 +176,8 @@ public sealed class ChangedDefaultTests() : RaftTestKit(stateMachine: () => new 
     private sealed record RaisedCard(string Owner, int Limit = 5000) : ICard;
 
     private sealed record GrownCard(string Owner, int Limit = 100, string Currency = "EUR") : ICard;
+
+    private sealed record Pair<TSecond>(Card First, TSecond Second);
 
     private sealed record WiderCard(string Owner, long Limit = 100);
 

@@ -78,6 +78,20 @@ public sealed class RefusedValueTests() : RaftTestKit(stateMachine: () => new Re
     }
 
     [Fact]
+    public async Task A_backup_that_is_refused_raises_the_problem_too()
+    {
+        await Await(Client.ProposeAsync(new Put("state")));
+        var leader = await AwaitLeader();
+
+        await Assert.ThrowsAnyAsync<Exception>(() => Await(Client.BackupAsync(Stream.Null, AddressOf(leader))));
+        await Advance(TimeSpan.FromSeconds(1));
+        await Crash(leader);
+        await Restart(leader);
+
+        Assert.Contains($"Book.Names {LostComparer}", ProblemOf(leader)?.Description);
+    }
+
+    [Fact]
     public async Task A_build_whose_type_sets_the_comparer_loses_nothing_and_ends_the_problem_by_itself()
     {
         await Await(Client.ProposeAsync(new Put("state")));

@@ -105,6 +105,26 @@ public abstract class ReadBackTests(Func<IStateMachine> stateMachine) : RaftTest
         }
     }
 
+    /// <summary>The format has one byte for the size, so it loses a large team.</summary>
+    public sealed class WithOwnDigest() : RaftTestKit(stateMachine: () => new Digested(), snapshots: true)
+    {
+        protected override bool ComparesStates => false;
+
+        [Fact]
+        public async Task A_snapshot_is_kept_only_if_the_restored_state_has_the_same_digest()
+        {
+            var client = CreateClient();
+            var leader = AddressOf(await AwaitLeader());
+            await Await(client.ProposeAsync(new Resize(200)));
+            await Await(client.TakeSnapshotAsync(leader));
+            await Await(client.ProposeAsync(new Resize(300)));
+
+            var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => Await(client.TakeSnapshotAsync(leader)));
+
+            Assert.Contains("Digested has another digest after a restore", refusal.Message);
+        }
+    }
+
     [JsonDerivedType(typeof(Resize), "resize")]
     public abstract record TeamCommand;
 
@@ -141,7 +161,12 @@ public abstract class ReadBackTests(Func<IStateMachine> stateMachine) : RaftTest
         public override object? Query(Team state, TeamQuery query) => state.Members.Count;
     }
 
-    private sealed class Own : IStateMachine<TeamCommand, TeamQuery>, ISnapshotStateMachine
+    private sealed class Digested : Own, IStateDigest
+    {
+        public string Digest => $"{Query(new Size())}";
+    }
+
+    private class Own : IStateMachine<TeamCommand, TeamQuery>, ISnapshotStateMachine
     {
         private Team _team = new([0]);
 

@@ -1,3 +1,4 @@
+using System.CodeDom.Compiler;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
@@ -50,7 +51,7 @@ public sealed class ChangedValueTests : IDisposable
     [Fact]
     public void A_constructor_that_computes_is_refused_and_one_that_checks_or_normalizes_is_not()
     {
-        AssertRefused(new Gross(100), ".Value.Amount would come back with another value. Make the constructor");
+        AssertRefused(new Gross(100), ".Value.Amount would come back with another value. Trailing zeros count. Make the constructor");
         Assert.All(Copies(new Email(" Ann@Example.org")), copy => Assert.Equal("ann@example.org", copy.Address));
     }
 
@@ -85,6 +86,30 @@ public sealed class ChangedValueTests : IDisposable
     [Fact]
     public void A_converter_that_drops_a_field_is_refused() =>
         AssertRefused(new Price(5, "EUR"), ".Value.Currency would come back with another value");
+
+    [Fact]
+    public void The_attribute_of_another_serializer_does_not_exempt_a_member() =>
+        AssertRefused(new Dated { At = FirstOfMarch }, ".Value.At is a local time");
+
+    [Fact]
+    public void The_equality_of_a_users_type_decides_nothing()
+    {
+        AssertRefused(new Account("ann", version: 2), ".Value._version would come back with another value");
+        Assert.All(Copies(new Account("ann", version: 0)), copy => Assert.Equal("ann", copy.Id));
+    }
+
+    [Fact]
+    public void A_field_with_another_name_than_its_property_is_compared_and_not_refused_at_the_start() =>
+        Assert.All(Copies(new Renamed { When = 7 }), copy => Assert.Equal(7, copy.When));
+
+    [Fact]
+    public void The_advice_for_a_comparer_works_for_a_positional_record()
+    {
+        var names = ImmutableDictionary.Create<string, int>(StringComparer.OrdinalIgnoreCase).Add("Ann", 7);
+
+        Assert.Contains("{ get; init; } = X.WithComparers(comparer);", HeldState.RefusalOf(names));
+        Assert.Equal(7, ((Positional)HeldState.ThroughSnapshot(new Positional(names))).Names["ANN"]);
+    }
 
     [Fact]
     public void Caches_are_no_change()
@@ -133,6 +158,16 @@ public sealed class ChangedValueTests : IDisposable
 
         Assert.Contains("Switch.IsOn would come back", refusal.Message);
         Assert.True(((Switch)newtonsoft.Decode(newtonsoft.Encode(new Switch { ReplyTo = _system.DeadLetters }))).IsOn);
+    }
+
+    [Fact]
+    public void Another_serializer_may_mark_a_time_as_utc_but_not_shift_it()
+    {
+        var slot = Slot.ForSerializer(typeof(DateTime));
+        var birthday = new DateTime(1990, 5, 1);
+
+        Assert.Null(RoundTrip.ChangeOf(birthday, slot, () => DateTime.SpecifyKind(birthday, DateTimeKind.Utc)));
+        Assert.Contains("is a local time", RoundTrip.ChangeOf(FirstOfMarch, slot, () => FirstOfMarch.ToUniversalTime()));
     }
 
     [Fact]
@@ -214,6 +249,7 @@ public sealed class ChangedValueTests : IDisposable
     [JsonDerivedType(typeof(Send<JsonElement>), "22"), JsonDerivedType(typeof(Send<IReadOnlyDictionary<int, string>>), "23")]
     [JsonDerivedType(typeof(Send<IEnumerable<int>>), "24"), JsonDerivedType(typeof(Send<IReadOnlyCollection<int>>), "25")]
     [JsonDerivedType(typeof(Send<(List<int>, List<int>)>), "26"), JsonDerivedType(typeof(Send<MarkedMoney>), "27")]
+    [JsonDerivedType(typeof(Send<Dated>), "28"), JsonDerivedType(typeof(Send<Account>), "29"), JsonDerivedType(typeof(Send<Renamed>), "30")]
     private abstract record Sent;
 
     private sealed record Send<T>(T Value) : Sent;
@@ -260,6 +296,42 @@ public sealed class ChangedValueTests : IDisposable
         public required Dictionary<string, int> Names { get; init => field = new(value, StringComparer.OrdinalIgnoreCase); }
     }
 
+    private sealed record Positional(ImmutableDictionary<string, int> Names)
+    {
+        public ImmutableDictionary<string, int> Names { get; init; } = Names.WithComparers(StringComparer.OrdinalIgnoreCase);
+    }
+
+    private sealed class Dated
+    {
+        [System.Xml.Serialization.XmlIgnore]
+        public DateTime At { get; set; }
+    }
+
+    private sealed class Renamed
+    {
+        private int _at;
+
+        public int When { get => _at - 1; set => _at = value + 1; }
+    }
+
+    /// <summary>It is equal by its id, has a hash code that differs for each object, and its converter forgets the version.</summary>
+    [JsonConverter(typeof(Converter))]
+    private sealed class Account(string id, int version)
+    {
+        private readonly char[] _id = [.. id];
+        private int _version = version;
+
+        public string Id => new(_id);
+
+        public int Touch() => _version++;
+
+        public override bool Equals(object? obj) => obj is Account other && other.Id == Id;
+
+        public override int GetHashCode() => HashCode.Combine(_id);
+
+        private sealed class Converter() : TextConverter<Account>(account => account.Id, id => new Account(id, version: 0));
+    }
+
     private sealed class Lazily
     {
         public List<string> Tags { get => field ??= []; set; }
@@ -293,7 +365,7 @@ public sealed class ChangedValueTests : IDisposable
     private sealed class AddressConverter() : TextConverter<IPAddress>(address => $"{address}", IPAddress.Parse);
 
     /// <summary>Like a library's type: it has its own equality, and a cache that its user cannot mark.</summary>
-    [JsonConverter(typeof(Converter))]
+    [JsonConverter(typeof(Converter)), GeneratedCode("a generator", "1")]
     private sealed class Code(string text)
     {
         private string? _cached;

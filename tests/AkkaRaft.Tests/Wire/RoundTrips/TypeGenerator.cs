@@ -241,7 +241,8 @@ internal sealed class TypeGenerator(int seed)
             kind.Type is "int" or "decimal" ? "[JsonNumberHandling(JsonNumberHandling.WriteAsString)]" : "");
         var initializer = _random.Next(2) == 0 ? "" : $" = {kind.Value()};";
         var parameter = $"{kind.Type} {name}" + (_random.Next(3) == 0 ? $" = {kind.Default}" : "");
-        return _random.Next(10) switch
+        var hidden = $"_for{name}";
+        return _random.Next(11) switch
         {
             < 3 => new(name, kind, isInRecord ? "" : $"{head} {{ get; }} = {name};", parameter),
             3 => new(name, kind, $"{attribute} {head} {{ get; init; }} = {name};", parameter),
@@ -250,6 +251,7 @@ internal sealed class TypeGenerator(int seed)
             6 => new(name, kind, $"{attribute} {head} {{ get; set; }}{initializer}") { IsSettable = true },
             7 => new(name, kind, $"{attribute} {head}{(initializer.Length == 0 ? ";" : initializer)}") { IsSettable = true },
             8 => new(name, kind, $"{attribute} {head} {{ get; set => field = {change("value")}; }}"),
+            9 => new(name, kind, $"private {kind.Type} {hidden}; {attribute} {head} {{ get => {hidden}; set => {hidden} = value; }}"),
             _ => new(name, kind, $"{Pick("[JsonInclude]", "[JsonInclude]", "")} {head} {{ get; internal set; }}"),
         };
     }
