@@ -122,6 +122,9 @@ internal sealed class JsonShape
                 + " [JsonConverter]";
     }
 
+    /// <summary>Whether a type belongs to .NET.</summary>
+    public static bool IsOfFramework(Type type) => type.Namespace?.Split('.')[0] == nameof(System);
+
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : [.. type.GetFields(Declared), .. FieldsOf(type.BaseType)];
 
@@ -138,7 +141,7 @@ internal sealed class JsonShape
     {
         var runsCode = info.OnDeserialized is not null || info.Properties.Any(property => property.AssociatedParameter is not null
             || (property.AttributeProvider as PropertyInfo)?.SetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == false);
-        return runsCode && !field.IsPublic && !field.Name.StartsWith('<') && info.Type.Namespace?.Split('.')[0] != nameof(System);
+        return runsCode && !field.IsPublic && !field.Name.StartsWith('<') && !IsOfFramework(info.Type);
     }
 
     /// <summary>Returns the member that a field backs, such as Total for <c>&lt;Total&gt;k__BackingField</c> or <c>m_Total</c>.</summary>

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Wire.RoundTrips;
 
@@ -22,10 +23,11 @@ internal sealed class CollectionLayout : Layout
         : base(type)
     {
         var declared = slot.Declared;
-        var isOfUser = !IsOfFramework(type) && !type.IsArray && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+        var isOfUser = !JsonShape.IsOfFramework(type) && !type.IsArray
+            && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
         var isMessage = slot.IsOfMessage;
         _slot = slot;
-        _isBehindInterface = declared.IsInterface && IsOfFramework(declared) && declared.IsAssignableTo(typeof(IEnumerable));
+        _isBehindInterface = declared.IsInterface && JsonShape.IsOfFramework(declared) && declared.IsAssignableTo(typeof(IEnumerable));
         _isUnordered = CollectionTypes.IsKeyed(_isBehindInterface ? declared : type);
         _isMutable = !type.IsValueType && !CollectionTypes.IsImmutable(type);
         _unset = CollectionTypes.Is(type, typeof(ImmutableArray<>)) ? Activator.CreateInstance(type) : null;

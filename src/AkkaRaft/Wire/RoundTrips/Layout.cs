@@ -28,7 +28,4 @@ internal abstract class Layout(Type type)
 
     /// <summary>Visits the value's parts, and returns its hash.</summary>
     public abstract ulong Hash(object value, Place place, Fingerprint fingerprint);
-
-    /// <summary>Whether a type belongs to .NET. Its private fields are then none of our business.</summary>
-    protected static bool IsOfFramework(Type candidate) => candidate.Namespace?.Split('.')[0] == nameof(System);
 }

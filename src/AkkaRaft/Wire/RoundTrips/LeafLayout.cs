@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Akka.Actor;
 using Akka.Util;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Wire.RoundTrips;
 
@@ -24,7 +25,7 @@ internal sealed class LeafLayout(Type type, Slot slot) : Layout(type)
 
     public static bool Handles(Type type)
     {
-        var isOpaque = type.IsClass && IsOfFramework(type) && !type.IsAssignableTo(typeof(IEnumerable))
+        var isOpaque = type.IsClass && JsonShape.IsOfFramework(type) && !type.IsAssignableTo(typeof(IEnumerable))
             && !type.IsAssignableTo(typeof(ITuple));
         return type.IsPrimitive || type.IsEnum || type == typeof(string) || Structs.Contains(type) || isOpaque
             || type.IsAssignableTo(typeof(JsonNode)) || type.IsAssignableTo(typeof(ISurrogated));

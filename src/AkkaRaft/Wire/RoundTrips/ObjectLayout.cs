@@ -23,7 +23,7 @@ internal sealed class ObjectLayout : Layout
     {
         var isCollection = type.IsAssignableTo(typeof(IEnumerable));
         var fields = JsonShape.FieldsOf(type)
-            .Where(field => !IsIgnored(field, slot) && !(isCollection && IsOfFramework(field.DeclaringType!))).ToList();
+            .Where(field => !IsIgnored(field, slot) && !(isCollection && JsonShape.IsOfFramework(field.DeclaringType!))).ToList();
 
         // A library's type may keep a cache in a private field, which its user cannot mark. If the type says itself what its value is,
         // its hash code stands for those fields.
@@ -94,7 +94,7 @@ internal sealed class ObjectLayout : Layout
         field.DeclaringType!.GetMember(JsonShape.MemberOf(field), MemberTypes.Property, Declared).Append(field);
 
     private static bool HasOwnEquality(Type type) => type.GetMethod(nameof(GetHashCode), Type.EmptyTypes) is { } method
-        && !IsOfFramework(method.DeclaringType!) && !method.IsDefined(typeof(CompilerGeneratedAttribute));
+        && !JsonShape.IsOfFramework(method.DeclaringType!) && !method.IsDefined(typeof(CompilerGeneratedAttribute));
 
     private string AdviceFor(FieldInfo field, Slot slot)
     {
