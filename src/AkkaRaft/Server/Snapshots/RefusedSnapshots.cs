@@ -61,7 +61,7 @@ internal sealed class RefusedSnapshots(ServerContext server)
     private void Report(SnapshotRefusal refusal)
     {
         var description = $"the state would not survive a snapshot, so none is kept, and the log grows. Nothing is lost. {refusal.Problem}"
-            + " If that changes the JSON or a result, give the state a new type with MigratedStateMachine";
+            + " A typed state can also get a new type, with MigratedStateMachine";
         if (refusal.Problem != _refusal?.Problem)
         {
             server.Logger.StateWouldChange(server.CurrentTerm, description);
