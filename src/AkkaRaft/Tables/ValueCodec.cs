@@ -66,7 +66,7 @@ internal sealed class ValueCodec
     private byte[] ToJson(object value, bool isEarly)
     {
         byte[] json;
-        string? change = null;
+        string? change;
         try
         {
             json = JsonSerializer.SerializeToUtf8Bytes(value, _type, isEarly ? RaftJson.EarlyRows : RaftJson.Rows);
@@ -82,6 +82,7 @@ internal sealed class ValueCodec
             if (isEarly)
             {
                 FromJson(json);
+                change = EarlyRowRules.RefusalOf(value, _type);
             }
             else
             {

@@ -129,7 +129,7 @@ internal sealed class JsonShape
         type is null ? [] : [.. type.GetFields(Declared), .. FieldsOf(type.BaseType)];
 
     /// <summary>Whether a field, or the property that it backs, has <c>[JsonIgnore]</c>.</summary>
-    private static bool IsIgnored(FieldInfo field) => field.DeclaringType!.GetMember(MemberOf(field), Declared | BindingFlags.IgnoreCase)
+    public static bool IsIgnored(FieldInfo field) => field.DeclaringType!.GetMember(MemberOf(field), Declared | BindingFlags.IgnoreCase)
         .Append(field)
         .Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Always);
 

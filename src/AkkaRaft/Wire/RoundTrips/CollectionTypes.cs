@@ -6,12 +6,14 @@ namespace AkkaRaft.Wire.RoundTrips;
 /// <summary>Tells the kinds of collections apart.</summary>
 internal static class CollectionTypes
 {
-    private static readonly Type[] Keyed =
-        [typeof(IDictionary<,>), typeof(IReadOnlyDictionary<,>), typeof(ISet<>), typeof(IReadOnlySet<>), typeof(IImmutableSet<>)];
+    private static readonly Type[] Dictionaries = [typeof(IDictionary<,>), typeof(IReadOnlyDictionary<,>)];
+    private static readonly Type[] Sets = [typeof(ISet<>), typeof(IReadOnlySet<>), typeof(IImmutableSet<>)];
 
     /// <summary>Whether a type is a dictionary or a set.</summary>
     public static bool IsKeyed(Type type) =>
-        type.IsAssignableTo(typeof(IDictionary)) || Keyed.Any(kind => Implemented(type, kind) is not null);
+        type.IsAssignableTo(typeof(IDictionary)) || Dictionaries.Any(kind => Implemented(type, kind) is not null) || IsSet(type);
+
+    public static bool IsSet(Type type) => Sets.Any(kind => Implemented(type, kind) is not null);
 
     public static bool IsImmutable(Type type) =>
         type is { Namespace: "System.Collections.Immutable" or "System.Collections.Frozen", IsNested: false };

@@ -94,7 +94,7 @@ internal sealed class Fingerprint
             if (isShared)
             {
                 HasSharing = true;
-                Note(Trait.SameAs(first.Place == place ? "another one" : $"{first.Place}"), place);
+                Note(Trait.SameAs(first.Place, place), place);
             }
 
             if (isShared || first.Hash is null)

@@ -32,8 +32,8 @@ internal sealed record Trait(string Loss, string Advice)
         $"is a {JsonShape.NameOf(actual)}, and would come back as another kind of {JsonShape.NameOf(declared)}",
         "Declare the member with the type that it has, or copy the value into the declared type");
 
-    public static Trait SameAs(string other) => new(
-        $"is the same mutable object as {other}, and would come back as a copy",
+    public static Trait SameAs(Place first, Place second) => new(
+        $"is the same mutable object as {(first == second ? "another one" : first)}, and would come back as a copy",
         "Make it immutable, as with ImmutableArray<T> for an array, or store it once and refer to it by id");
 
     public override string ToString() => $"{Loss}. {Advice}.";
