@@ -48,6 +48,17 @@ public sealed class EntityReadBackTests
     }
 
     [Fact]
+    public void Before_format_5_such_a_change_creates_no_entity_as_in_the_former_build()
+    {
+        var group = new EntityGroup(new Numbering(), () => new Numbering(), maxCopyBytes: 4096);
+        group.Context = new Requests { IsEarly = true };
+
+        group.Apply(new LogIndex(1), new EntityMessage("ann", "next"));
+
+        Assert.Equal(1L, group.Query(new EntityMessage("ann", "id")));
+    }
+
+    [Fact]
     public void An_entity_is_not_put_back_from_a_copy_that_differs()
     {
         var group = new EntityGroup(new Numbering(), () => new Numbering(), maxCopyBytes: 4096);

@@ -23,6 +23,8 @@ internal sealed class EntityContext(string? onlyEntity) : IStateMachineContext, 
 
     public bool HasPublished { get; private set; }
 
+    public bool IsEarly => Group is IGroupContext { IsEarly: true };
+
     public DateTimeOffset Now => Group.Now;
 
     public IStateMachineTimers Timers => this;

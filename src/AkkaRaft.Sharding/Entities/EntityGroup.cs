@@ -148,7 +148,8 @@ internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create
         // Equals would miss a change in place, and compares the collections of a record by reference. A digest takes null for empty.
         var before = mayStayAbsent ? EntityJson.Of(initial, Versions.StateType) : null;
         var (state, result) = Versions.Active.Apply(index, initial, command.Message);
-        var staysAbsent = !_context.HasStartedTimer && before?.IsSameAs(EntityJson.Of(state, Versions.StateType)) == true;
+        var staysAbsent = !_context.HasStartedTimer
+            && before?.IsSameAs(EntityJson.Of(state, Versions.StateType), _context.IsEarly) == true;
         if (!staysAbsent)
         {
             StoreOrDelete(command.Id, state);

@@ -24,8 +24,9 @@ internal sealed record EntityJson(byte[] Bytes, Fingerprint Fingerprint)
         }
     }
 
-    public bool IsSameAs(EntityJson? other) =>
-        other is not null && Bytes.SequenceEqual(other.Bytes) && Fingerprint.ChangeTo(other.Fingerprint) is null;
+    /// <summary>Compares two states. For an entry from before format 5, only their JSON counts.</summary>
+    public bool IsSameAs(EntityJson? other, bool isEarly) =>
+        other is not null && Bytes.SequenceEqual(other.Bytes) && (isEarly || Fingerprint.ChangeTo(other.Fingerprint) is null);
 
     /// <exception cref="UnrestorableStateException">The state would differ from the one that was written.</exception>
     public object? Read(Type type)

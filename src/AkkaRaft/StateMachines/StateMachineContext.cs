@@ -26,6 +26,8 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
 
     public TableState Tables => tables;
 
+    public bool IsEarly => tables.IsEarly();
+
     public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
         where TKey : notnull
         where TValue : notnull
@@ -38,7 +40,7 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
     public void Publish(object @event)
     {
         ArgumentNullException.ThrowIfNull(@event);
-        var payload = stateMachines.Codec.Encode(@event, tables.IsEarly());
+        var payload = stateMachines.Codec.Encode(@event, IsEarly);
         if (payload.Data.Length > MaxEventBytes)
         {
             throw new SerializationException(
@@ -82,6 +84,6 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
             throw new ArgumentException("A timer's name must be valid Unicode.", nameof(name));
         }
 
-        state.Context.StartTimer(name, stateMachines.EncodeOwn(command, tables.IsEarly()), delay, period);
+        state.Context.StartTimer(name, stateMachines.EncodeOwn(command, IsEarly), delay, period);
     }
 }
