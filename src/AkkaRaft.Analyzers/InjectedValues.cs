@@ -85,6 +85,12 @@ internal sealed class InjectedValues(INamedTypeSymbol stateMachine)
             return false;
         }
 
+        if (variable is IPropertySymbol { SetMethod: { IsInitOnly: true } setter } && IsVisible(setter)
+            && IsStateMachine(variable.ContainingType))
+        {
+            return true;
+        }
+
         var isSet = _sources.TryGetValue(variable, out var sources);
 
         // A constructor that only other constructors can call gets what they pass, which may be a constant.
@@ -97,8 +103,9 @@ internal sealed class InjectedValues(INamedTypeSymbol stateMachine)
         return isSet && sources.Any(source => IsInjected(source, seen));
     }
 
-    private static bool IsCalledFromOutside(IMethodSymbol constructor) =>
-        !constructor.ContainingType.IsAbstract && constructor.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal;
+    private static bool IsCalledFromOutside(IMethodSymbol constructor) => !constructor.ContainingType.IsAbstract && IsVisible(constructor);
+
+    private static bool IsVisible(IMethodSymbol method) => method.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal;
 
     private bool IsAllowed(ITypeSymbol? type) => IsRecorder(type) || IsStateMachine(type)
         || (type is { Name: "IStateMachineContext" or "IStateMachineTimers" or "Table" or "TableRows" }

@@ -6,13 +6,13 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace AkkaRaft.Analyzers;
 
-/// <summary>Warns when a command reads a service or an option that the state machine got through its constructor.</summary>
+/// <summary>Warns when a command reads a service or an option that the state machine got from its creator.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class InjectionAnalyzer : DiagnosticAnalyzer
 {
     private static readonly DiagnosticDescriptor Read = new(
         "RAFT014", "A command reads an injected service or option",
-        "'{0}' comes from the constructor, so it can differ between servers or in a replay. Put the value into the command or the state.",
+        "'{0}' is set from outside, so it can differ between servers or in a replay. Put the value into the command or the state.",
         "Determinism", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: WellKnownDiagnosticTags.CompilationEnd);
 
     /// <inheritdoc />

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
@@ -10,12 +11,15 @@ internal static class LocalTimeZone
     /// <summary>How many steps a value is followed back. This also ends a cycle of fields that initialize each other.</summary>
     private const int MaxSteps = 16;
 
+    private static readonly Regex TimeWithOffset = new(@":\d\d(\.\d+)? ?(Z|[+-]\d\d:?\d\d)$");
+
     public static bool IsUsedBy(IOperation use, ISymbol member) => (member.ContainingType.Name, member.Name) switch
     {
         ("DateTimeOffset", "op_Implicit") => use is IConversionOperation conversion && !HasKnownKind(conversion.Operand),
         ("DateTimeOffset", ".ctor") or ("TimeZoneInfo", "ConvertTimeToUtc") => ConvertsUnknownKind(use, arguments: 1),
         ("TimeZoneInfo", "ConvertTime" or "ConvertTimeBySystemTimeZoneId") => ConvertsUnknownKind(use, arguments: 2),
         ("DateTime", "ToUniversalTime" or "ToFileTime" or "IsDaylightSavingTime") => !HasKnownKind((use as IInvocationOperation)?.Instance),
+        ("DateTime", "ToString") => CustomFormatOf(use)?.Contains("z") == true && !HasKnownKind((use as IInvocationOperation)?.Instance),
         ("DateTime" or "DateTimeOffset", "FromFileTime") or ("TimeZone", "CurrentTimeZone") => true,
         ("DateTimeKind", "Local") => use.Parent is not (IBinaryOperation or IPatternOperation or ICaseClauseOperation),
         ("DateTime", "Parse" or "TryParse" or "ParseExact" or "TryParseExact") => !ParsesDateTimeWithoutZone(use),
@@ -52,9 +56,11 @@ internal static class LocalTimeZone
         || (!Has(call, DateTimeStyles.AssumeLocal | DateTimeStyles.AssumeUniversal)
             && CustomFormatOf(call)?.IndexOfAny(['z', 'Z', 'K']) < 0);
 
-    /// <summary>A text without an offset gets the local one, unless the styles assume UTC or the format requires an offset.</summary>
+    /// <summary>A text without an offset gets the local one, unless the styles assume UTC or the format requires one.</summary>
     private static bool ParsesOffsetWithoutZone(IOperation call) =>
-        HasUnknownStyles(call) || Has(call, DateTimeStyles.AssumeUniversal) || CustomFormatOf(call)?.Contains("z") == true;
+        HasUnknownStyles(call) || Has(call, DateTimeStyles.AssumeUniversal) || CustomFormatOf(call)?.Contains("z") == true
+        || (ArgumentsOf(call).FirstOrDefault() is { } input && Origins.Unconverted(input.Value).ConstantValue.Value is string text
+            && TimeWithOffset.IsMatch(text));
 
     private static string? CustomFormatOf(IOperation call) =>
         ArgumentsOf(call).FirstOrDefault(argument => argument.Parameter?.Name == "format") is { } format

@@ -44,6 +44,9 @@ public class AnalyzerTests
     [InlineData("RAFT015", "Now.DateTime.ToFileTime();")]
     [InlineData("RAFT015", "DateTime.SpecifyKind(Now.DateTime, DateTimeKind.Local);")]
     [InlineData("RAFT015", "DateTime.FromFileTime(1);")]
+    [InlineData("RAFT015", "Now.DateTime.ToString(\"HH:mm zzz\");")]
+    [InlineData("RAFT015", "DateTimeOffset.Parse(\"2030-01-01\");")]
+    [InlineData("RAFT015", "DateTime.Parse(\"2030-01-01T00:00Z\");")]
     [InlineData("RAFT015", "TimeZoneInfo.ConvertTimeToUtc(Now.DateTime);")]
     [InlineData("RAFT015", "TimeZoneInfo.ConvertTime(Now.DateTime, TimeZoneInfo.Utc);")]
     [InlineData("RAFT015", "Convert.ToDateTime(text);")]
@@ -72,6 +75,8 @@ public class AnalyzerTests
     [InlineData("DateTimeOffset due = DateTime.SpecifyKind(Now.Date, DateTimeKind.Utc); TimeZoneInfo.ConvertTime(Now, TimeZoneInfo.Utc);")]
     [InlineData("DateTimeOffset.Parse(text, null, DateTimeStyles.AssumeUniversal); DateTimeOffset.ParseExact(text, \"HH zzz\", null);")]
     [InlineData("DateTime.Parse(text, null, DateTimeStyles.AdjustToUniversal); DateTime.ParseExact(text, \"yyyy-MM-dd\", null);")]
+    [InlineData("DateTimeOffset.Parse(\"2030-01-01T00:00:00Z\"); DateTimeOffset.Parse(\"2030-01-01 00:00 +09:00\");")]
+    [InlineData("Now.ToString(\"HH:mm zzz\"); Now.UtcDateTime.ToString(\"HH:mm zzz\"); Now.DateTime.ToString(\"HH:mm\");")]
     public async Task Deterministic_code_gets_none(string code) => Assert.Empty(await WarningsAsync(code));
 
     [Theory]

@@ -18,6 +18,7 @@ public class InjectionAnalyzerTests
     [InlineData("", "int _fee, _one; public Machine(int fee) : this() => (_fee, _one) = (fee, 1);", "_fee + _one")]
     [InlineData("int fee", "public override int Migrate(int state, int version) => fee;", "0")]
     [InlineData("int fee", "public override int BeginHistory(int state, HistoryStart history) => fee;", "0")]
+    [InlineData("", "public required IRates Rates { get; init; }", "Rates.Of(command)")]
     public async Task A_read_gets_one_warning(string parameters, string members, string result) =>
         Assert.Equal(["RAFT014"], await WarningsAsync(Machine(parameters, members, $"_ = {result};")));
 
@@ -29,6 +30,7 @@ public class InjectionAnalyzerTests
     [InlineData("Table<int, int> table, IStateMachineContext context", "", "Open(table).Set(1, context.Now.Day);")]
     [InlineData("int fee", "const int Limit = 1; readonly int[] _steps = [1];", "_ = Limit + _steps[0] + nameof(fee);")]
     [InlineData("int fee", "public override int LatestVersion => fee; public override int VersionFor(int command) => fee;", "")]
+    [InlineData("", "public int Limit { get; private init; } = 1; public ILogger? Log { get; init; }", "_ = (Limit, Log);")]
     public async Task What_cannot_change_the_state_gets_none(string parameters, string members, string apply) =>
         Assert.Empty(await WarningsAsync(Machine(parameters, members, apply)));
 
