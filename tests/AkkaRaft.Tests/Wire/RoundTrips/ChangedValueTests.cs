@@ -112,6 +112,22 @@ public sealed class ChangedValueTests : IDisposable
     }
 
     [Fact]
+    public void The_advice_for_a_shared_array_works_and_keeps_the_json()
+    {
+        int[] array = [1];
+        ImmutableArray<int> items = [1];
+        var (before, after) = (new Send<int[][]>([array, array]), new Send<ImmutableArray<int>[]>([items, items]));
+
+        Assert.Contains("as with ImmutableArray<T> for an array", HeldState.RefusalOf(before));
+        Assert.Equal(JsonSerializer.Serialize(before, RaftJson.States), JsonSerializer.Serialize(after, RaftJson.States));
+        Assert.All(Copies(after.Value), copy => Assert.Equal([1, 1], copy.SelectMany(each => each)));
+    }
+
+    [Fact]
+    public void A_converter_may_put_back_what_json_loses() =>
+        Assert.All(Copies(new Tagged(new(["Tea"], StringComparer.OrdinalIgnoreCase))), copy => Assert.Contains("TEA", copy.Tags));
+
+    [Fact]
     public void Caches_are_no_change()
     {
         var address = IPAddress.Parse("192.0.2.1");
@@ -250,6 +266,7 @@ public sealed class ChangedValueTests : IDisposable
     [JsonDerivedType(typeof(Send<IEnumerable<int>>), "24"), JsonDerivedType(typeof(Send<IReadOnlyCollection<int>>), "25")]
     [JsonDerivedType(typeof(Send<(List<int>, List<int>)>), "26"), JsonDerivedType(typeof(Send<MarkedMoney>), "27")]
     [JsonDerivedType(typeof(Send<Dated>), "28"), JsonDerivedType(typeof(Send<Account>), "29"), JsonDerivedType(typeof(Send<Renamed>), "30")]
+    [JsonDerivedType(typeof(Send<ImmutableArray<int>[]>), "arrays"), JsonDerivedType(typeof(Send<Tagged>), "tagged")]
     private abstract record Sent;
 
     private sealed record Send<T>(T Value) : Sent;
@@ -386,5 +403,16 @@ public sealed class ChangedValueTests : IDisposable
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => read(reader.GetString()!);
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(write(value));
+    }
+
+    private sealed record Tagged([property: JsonConverter(typeof(TagsConverter))] HashSet<string> Tags);
+
+    private sealed class TagsConverter : JsonConverter<HashSet<string>>
+    {
+        public override HashSet<string> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new(JsonSerializer.Deserialize<string[]>(ref reader, options)!, StringComparer.OrdinalIgnoreCase);
+
+        public override void Write(Utf8JsonWriter writer, HashSet<string> value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, options);
     }
 }
