@@ -24,6 +24,9 @@ internal sealed class JsonShape
     /// <summary>Whether a value, or anything in it, can be changed in place.</summary>
     public bool IsMutable { get; private set; }
 
+    /// <summary>The types in a value that JSON stores member by member.</summary>
+    public IEnumerable<Type> Objects => _objects;
+
     /// <exception cref="SerializationException">The type cannot be stored. The message names the member.</exception>
     public static JsonShape Check(Type type) => Checked.GetOrAdd(type, root =>
     {

@@ -16,7 +16,7 @@ internal sealed class Fingerprint
     private const ulong Nothing = 1;
 
     private readonly Place _root;
-    private readonly ValueUse _use;
+    private readonly Slot _slot;
     private Dictionary<object, Sighting>? _mutableObjects;
     private ulong _hash;
     private int _depth;
@@ -24,11 +24,14 @@ internal sealed class Fingerprint
     private Fingerprint(Slot slot)
     {
         _root = new Place(parent: null, slot.TypeName, advice: null);
-        _use = slot.Use;
+        _slot = slot;
     }
 
     /// <summary>Whether nothing in the value needs a comparison.</summary>
     public bool IsProven { get; private set; } = true;
+
+    /// <summary>Whether only reading the value shows that it comes back, and comes back equal.</summary>
+    public bool NeedsReadBack => !IsProven || !_slot.HasPlainConstructors;
 
     public bool HasSharing { get; private set; }
 
@@ -60,7 +63,7 @@ internal sealed class Fingerprint
     {
         IsProven &= slot.IsProven;
         var hash = Nothing;
-        if (value is not null && _depth < (_use == ValueUse.State ? DeepStack.MaxDepth : MaxShallowDepth))
+        if (value is not null && _depth < (_slot.Use == ValueUse.State ? DeepStack.MaxDepth : MaxShallowDepth))
         {
             _depth++;
             var layout = slot.LayoutOf(value.GetType());

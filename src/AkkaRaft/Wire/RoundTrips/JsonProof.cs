@@ -64,6 +64,12 @@ internal static class JsonProof
     /// <param name="mayBeMutable">Whether it does not matter that one mutable object in two places comes back as two.</param>
     public static bool IsPlain(Type type, bool mayBeMutable) => IsPlain(type, mayBeMutable, above: []);
 
+    /// <summary>Whether the constructors of a type, and of all types in it, only store their arguments. Any other can throw.</summary>
+    public static bool HasPlainConstructors(Type type) => JsonShape.Check(type).Objects.All(each =>
+        RaftJson.States.GetTypeInfo(each).ConstructorAttributeProvider is ConstructorInfo constructor
+            ? each.IsAbstract || ConstructorBody.ArgumentsOf(constructor) is not null
+            : each.IsAbstract || each.IsValueType);
+
     /// <summary>Returns the fields that get exactly the value which is read for them, whatever the rest of the object has.</summary>
     public static ImmutableHashSet<FieldInfo> ExactFieldsOf(Type type) => ExactFields.GetOrAdd(type, FindExactFields);
 
@@ -129,8 +135,9 @@ internal static class JsonProof
             return property.Set is not null;
         }
 
-        // A struct is omitted if it equals its default, and equal is not always the same.
-        return !OmittedMembers.IsEmptyStruct(parameter) && arguments?.GetValueOrDefault(field, -1) == parameter.Position;
+        // A struct is omitted if it equals its default, and equal is not always the same. A required member that is omitted cannot be read.
+        return !OmittedMembers.IsEmptyStruct(parameter) && !(property.IsRequired && parameter.HasDefaultValue)
+            && arguments?.GetValueOrDefault(field, -1) == parameter.Position;
     }
 
     /// <summary>Whether a JSON property is a field, or an automatic property with that field.</summary>

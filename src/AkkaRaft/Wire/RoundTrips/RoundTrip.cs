@@ -8,13 +8,13 @@ internal static class RoundTrip
     /// <summary>Compares a value. It is read back only if its types do not prove that it comes back equal.</summary>
     public static string? ChangeOf(object? value, Slot slot, Func<object?> readBack)
     {
-        if (slot.IsPlain)
+        if (slot is { IsPlain: true, HasPlainConstructors: true })
         {
             return null;
         }
 
         var original = Fingerprint.Of(value, slot);
-        return original.IsProven ? null : original.ChangeTo(Fingerprint.Of(readBack(), slot));
+        return original.NeedsReadBack ? original.ChangeTo(Fingerprint.Of(readBack(), slot)) : null;
     }
 
     /// <summary>

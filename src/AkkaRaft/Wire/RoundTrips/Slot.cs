@@ -9,6 +9,7 @@ internal sealed class Slot
     private static readonly ConcurrentDictionary<(Type Declared, ValueUse Use, bool IsReachedExactly), Slot> All = new();
 
     private readonly ConcurrentDictionary<Type, Layout> _layouts = new();
+    private readonly Lazy<bool> _hasPlainConstructors;
     private Layout? _last;
 
     private Slot(Type declared, ValueUse use, bool isReachedExactly)
@@ -20,6 +21,7 @@ internal sealed class Slot
             ? !JsonShape.Check(Declared).IsMutable
             : IsProven && JsonProof.IsPlain(Declared, mayBeMutable: use == ValueUse.Message);
         IsReadOnly = CollectionTypes.IsReadOnlyInterface(Declared);
+        _hasPlainConstructors = new Lazy<bool>(() => IsProven && JsonProof.HasPlainConstructors(Declared));
     }
 
     public Type Declared { get; }
@@ -33,6 +35,9 @@ internal sealed class Slot
 
     /// <summary>Whether no value needs a visit.</summary>
     public bool IsPlain { get; }
+
+    /// <inheritdoc cref="JsonProof.HasPlainConstructors" />
+    public bool HasPlainConstructors => _hasPlainConstructors.Value;
 
     /// <summary>Whether the declared type has no way to change a collection.</summary>
     public bool IsReadOnly { get; }

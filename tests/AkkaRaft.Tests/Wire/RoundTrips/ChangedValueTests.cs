@@ -128,6 +128,22 @@ public sealed class ChangedValueTests : IDisposable
         Assert.All(Copies(new Tagged(new(["Tea"], StringComparer.OrdinalIgnoreCase))), copy => Assert.Contains("TEA", copy.Tags));
 
     [Fact]
+    public void A_value_that_can_be_written_but_not_read_is_refused()
+    {
+        AssertUnreadable(new OnlyByFactory("tea"));
+        AssertUnreadable(new Demanding());
+        Assert.All(Copies(new Demanding(Limit: 6)), copy => Assert.Equal(6, copy.Limit));
+
+        void AssertUnreadable<T>(T value)
+        {
+            var sent = new Send<T>(value);
+            Assert.Throws<SerializationException>(() => Codec.Encode(sent));
+            Assert.Throws<SerializationException>(() => new ValueCodec("rows", sent.GetType()).Encode([1], sent));
+            Assert.NotNull(Record.Exception(() => HeldState.Verified(sent)));
+        }
+    }
+
+    [Fact]
     public void Caches_are_no_change()
     {
         var address = IPAddress.Parse("192.0.2.1");
@@ -267,6 +283,7 @@ public sealed class ChangedValueTests : IDisposable
     [JsonDerivedType(typeof(Send<(List<int>, List<int>)>), "26"), JsonDerivedType(typeof(Send<MarkedMoney>), "27")]
     [JsonDerivedType(typeof(Send<Dated>), "28"), JsonDerivedType(typeof(Send<Account>), "29"), JsonDerivedType(typeof(Send<Renamed>), "30")]
     [JsonDerivedType(typeof(Send<ImmutableArray<int>[]>), "arrays"), JsonDerivedType(typeof(Send<Tagged>), "tagged")]
+    [JsonDerivedType(typeof(Send<OnlyByFactory>), "factory"), JsonDerivedType(typeof(Send<Demanding>), "demanding")]
     private abstract record Sent;
 
     private sealed record Send<T>(T Value) : Sent;
@@ -404,6 +421,17 @@ public sealed class ChangedValueTests : IDisposable
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(write(value));
     }
+
+    private sealed class OnlyByFactory
+    {
+        public OnlyByFactory() => throw new NotSupportedException("Pass a name.");
+
+        public OnlyByFactory(string name) => Name = name;
+
+        public string Name { get; init; }
+    }
+
+    private sealed record Demanding([property: JsonRequired] int Limit = 5);
 
     private sealed record Tagged([property: JsonConverter(typeof(TagsConverter))] HashSet<string> Tags);
 

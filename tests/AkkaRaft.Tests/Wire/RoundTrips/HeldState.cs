@@ -14,6 +14,14 @@ internal static class HeldState
     /// <exception cref="SerializationException">The type or the snapshot is refused.</exception>
     public static object ThroughSnapshot(object value)
     {
+        var restored = Create(value);
+        new SnapshotFileReader(new MemoryStream(Verified(value))).Restore(restored);
+        return restored.Query("get")!;
+    }
+
+    /// <summary>Returns the snapshot that a server would keep.</summary>
+    public static byte[] Verified(object value)
+    {
         var machine = Create(value);
         machine.Apply(new LogIndex(1), "set");
         var header = new SnapshotHeader("held", new LogIndex(1), new Term(1), ClusterConfiguration.Empty);
@@ -29,9 +37,7 @@ internal static class HeldState
             throw new SerializationException(refusal.Message, refusal);
         }
 
-        var restored = Create(value);
-        new SnapshotFileReader(new MemoryStream(file.ToArray())).Restore(restored);
-        return restored.Query("get")!;
+        return file.ToArray();
     }
 
     public static string RefusalOf(object value) => Assert.Throws<SerializationException>(() => ThroughSnapshot(value)).Message;
