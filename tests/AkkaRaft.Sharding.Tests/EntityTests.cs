@@ -152,9 +152,16 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     {
         var region = Cluster.SystemOf(2).ActorSelection($"akka.tcp://app@127.0.0.1:{Cluster.Hosts.PortOf(1)}/user/raft-region-wallets");
 
-        var reply = await region.Ask<Raft.Committed>(new ShardingEnvelope("remote", new Deposit(4m)), Timeout);
+        var reply = region.Ask<Raft.Committed>(new ShardingEnvelope("remote", new Deposit(4m)), Timeout);
 
-        Assert.Equal(4m, reply.Result);
+        // Only the balance and the log tell a lost request from a lost reply.
+        if (await Record.ExceptionAsync(() => reply) is { } failure)
+        {
+            var balance = await Cluster[1].QueryAsync("remote", new Balance(), Consistency.Local);
+            Assert.Fail($"{failure.Message}. The balance is {balance}, and the log says:\n{string.Join('\n', Cluster.Log)}");
+        }
+
+        Assert.Equal(4m, (await reply).Result);
     }
 
     [Theory]
