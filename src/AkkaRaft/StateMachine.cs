@@ -62,7 +62,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <summary>
     /// Whether a server reads each snapshot and backup back, and compares it with the state, before it keeps the file. That happens in the
-    /// background, and needs memory for a second state. Return false only if a second state does not fit.
+    /// background, and needs memory for a second state, unless it has only plain records. Return false only if that does not fit.
     /// </summary>
     public virtual bool VerifiesSnapshots => true;
 

@@ -29,7 +29,10 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         Dictionary<string, object?> entities = [];
 
         // A table that grows step by step leaves as much garbage as it has entries, on a heap that is never compacted.
-        history = ReadEach(source, stateType, count => entities.EnsureCapacity(Math.Clamp(count, 0, MaxReserved)), entities.Add);
+        history = ReadEach(
+            source,
+            count => entities.EnsureCapacity(Math.Clamp(count, 0, MaxReserved)),
+            (id, json) => entities.Add(id, StateOf(id, json, stateType)));
         return entities;
     }
 
@@ -37,10 +40,11 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     public void ReadBack(Stream source)
     {
         var next = 0;
-        ReadEach(source, stateType, onCount: _ => { }, (id, readBack) => InEntity(id, () =>
+        ReadEach(source, onCount: _ => { }, (id, json) => InEntity(id, () =>
         {
-            StateJson.RequireSame(StateJson.FingerprintOf(entities[next++].Value, stateType), readBack, stateType);
-            return readBack;
+            var original = StateJson.FingerprintOf(entities[next++].Value, stateType);
+            StateJson.RequireSame(original, () => StateOf(id, json, stateType), stateType);
+            return original;
         }));
     }
 
@@ -72,8 +76,7 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         }
     });
 
-    private static HistoryStart? ReadEach(
-        Stream source, Type stateType, Action<int> onCount, Action<string, object?> onEntity) => DeepStack.Run(() =>
+    private static HistoryStart? ReadEach(Stream source, Action<int> onCount, Action<string, byte[]> onEntity) => DeepStack.Run(() =>
     {
         using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
         var format = reader.ReadInt32();
@@ -89,8 +92,7 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         for (var left = count; left > 0; left--)
         {
             var id = reader.ReadString();
-            var json = reader.ReadBytes(reader.ReadInt32());
-            onEntity(id, StateOf(id, json, stateType));
+            onEntity(id, reader.ReadBytes(reader.ReadInt32()));
         }
 
         return history;

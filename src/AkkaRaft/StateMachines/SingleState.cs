@@ -55,7 +55,7 @@ internal sealed class SingleState(VersionChain versions)
         public void WriteTo(Stream target) => StateJson.Write(target, state, type);
 
         public void ReadBack(Stream source) =>
-            StateJson.RequireSame(StateJson.FingerprintOf(state, type), StateJson.Read(source, type), type);
+            StateJson.RequireSame(StateJson.FingerprintOf(state, type), () => StateJson.Read(source, type), type);
     }
 
     private sealed class Serialized(byte[] json, Type type, Fingerprint? original) : ICheckedCapture, IStateDigest
@@ -64,6 +64,6 @@ internal sealed class SingleState(VersionChain versions)
 
         public void WriteTo(Stream target) => target.Write(json);
 
-        public void ReadBack(Stream source) => StateJson.RequireSame(original!, StateJson.Read(source, type), type);
+        public void ReadBack(Stream source) => StateJson.RequireSame(original!, () => StateJson.Read(source, type), type);
     }
 }

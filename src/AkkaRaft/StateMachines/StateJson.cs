@@ -30,10 +30,17 @@ internal static class StateJson
         return fingerprint.Cycle is { } cycle ? throw new UnrestorableStateException(cycle) : fingerprint;
     }
 
+    /// <summary>Reads a state back and compares it, unless its types prove the outcome.</summary>
     /// <exception cref="UnrestorableStateException">The state that was read back is not the original.</exception>
-    public static void RequireSame(Fingerprint original, object? readBack, Type type)
+    public static void RequireSame(Fingerprint original, Func<object?> readBack, Type type)
     {
-        if (!original.IsProven && original.ChangeTo(FingerprintOf(readBack, type)) is { } change)
+        if (!original.NeedsReadBack)
+        {
+            return;
+        }
+
+        var copy = readBack();
+        if (!original.IsProven && original.ChangeTo(FingerprintOf(copy, type)) is { } change)
         {
             throw new UnrestorableStateException(change);
         }
@@ -45,7 +52,7 @@ internal static class StateJson
     {
         var original = FingerprintOf(state, type);
         var copy = Read(Write(state, type), type);
-        RequireSame(original, copy, type);
+        RequireSame(original, () => copy, type);
         return copy;
     });
 
