@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
+using Akka.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
@@ -152,7 +153,14 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     {
         var region = Cluster.SystemOf(2).ActorSelection($"akka.tcp://app@127.0.0.1:{Cluster.Hosts.PortOf(1)}/user/raft-region-wallets");
 
-        var reply = region.Ask<Raft.Committed>(new ShardingEnvelope("remote", new Deposit(4m)), Timeout);
+        // The first use of Akka's JSON serializer can take over a second. On the connection, that would count as silence, and the reconnect
+        // would drop the envelope.
+        var envelope = new ShardingEnvelope("remote", new Deposit(4m));
+        var serializer = Cluster.SystemOf(2).Serialization.FindSerializerFor(envelope);
+        var manifest = Serialization.ManifestFor(serializer, envelope);
+        Cluster.SystemOf(1).Serialization.Deserialize(serializer.ToBinary(envelope), serializer.Identifier, manifest);
+
+        var reply = region.Ask<Raft.Committed>(envelope, Timeout);
 
         // Only the balance and the log tell a lost request from a lost reply.
         if (await Record.ExceptionAsync(() => reply) is { } failure)
