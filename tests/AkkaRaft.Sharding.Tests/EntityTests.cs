@@ -160,16 +160,9 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         var manifest = Serialization.ManifestFor(serializer, envelope);
         Cluster.SystemOf(1).Serialization.Deserialize(serializer.ToBinary(envelope), serializer.Identifier, manifest);
 
-        var reply = region.Ask<Raft.Committed>(envelope, Timeout);
+        var reply = await region.Ask<Raft.Committed>(envelope, Timeout);
 
-        // Only the balance and the log tell a lost request from a lost reply.
-        if (await Record.ExceptionAsync(() => reply) is { } failure)
-        {
-            var balance = await Cluster[1].QueryAsync("remote", new Balance(), Consistency.Local);
-            Assert.Fail($"{failure.Message}. The balance is {balance}, and the log says:\n{string.Join('\n', Cluster.Log)}");
-        }
-
-        Assert.Equal(4m, (await reply).Result);
+        Assert.Equal(4m, reply.Result);
     }
 
     [Theory]
