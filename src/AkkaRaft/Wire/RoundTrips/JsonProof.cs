@@ -65,10 +65,10 @@ internal static class JsonProof
     public static bool IsPlain(Type type, bool mayBeMutable) => IsPlain(type, mayBeMutable, above: []);
 
     /// <summary>Whether the constructors of a type, and of all types in it, only store their arguments. Any other can throw.</summary>
-    public static bool HasPlainConstructors(Type type) => JsonShape.Check(type).Objects.All(each =>
+    public static bool HasPlainConstructors(Type type) => JsonShape.Check(type).Objects.Where(each => !each.IsAbstract).All(each =>
         RaftJson.States.GetTypeInfo(each).ConstructorAttributeProvider is ConstructorInfo constructor
-            ? each.IsAbstract || ConstructorBody.ArgumentsOf(constructor) is not null
-            : each.IsAbstract || each.IsValueType);
+            ? ConstructorBody.ArgumentsOf(constructor) is not null
+            : each.IsValueType);
 
     /// <summary>Returns the fields that get exactly the value which is read for them, whatever the rest of the object has.</summary>
     public static ImmutableHashSet<FieldInfo> ExactFieldsOf(Type type) => ExactFields.GetOrAdd(type, FindExactFields);
