@@ -62,7 +62,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <summary>
     /// Whether a server reads each snapshot and backup back, and compares it with the state, before it keeps the file. That happens in the
-    /// background, and needs memory for a second state, unless it has only plain records. Return false only if that does not fit.
+    /// background, and needs memory for a second state. A state of plain records skips it. Return false only if a second state does
+    /// not fit.
     /// </summary>
     public virtual bool VerifiesSnapshots => true;
 
