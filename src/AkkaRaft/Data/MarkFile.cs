@@ -11,18 +11,13 @@ namespace AkkaRaft.Data;
 /// opened and closed. Writes in between survive the end of the process, but not a loss of power. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Each record is a row of 64-bit numbers and their CRC-32C. The first has the epoch, and the boot of the machine during which the file is
-/// open, or 0. If the file was left open in another boot, it may have lost writes, and gets a new epoch.
+/// Each record is a <see cref="NumberRecord"/>. The first has the epoch, and the boot of the machine during which the file is open, or 0.
+/// If the file was left open in another boot, it may have lost writes, and gets a new epoch.
 /// </remarks>
 internal sealed class MarkFile : IDisposable
 {
     public const string Name = "applied";
 
-    /// <summary>The size of a record. With this size, a record never spans two sectors.</summary>
-    private const int RecordBytes = 128;
-
-    /// <summary>The checksum has the same place in each format, so that another format is not taken for damage.</summary>
-    private const int ChecksumAt = RecordBytes - sizeof(uint);
     private const int Header = -1;
     private const long Closed = 0;
     private const string LinuxBootId = "/proc/sys/kernel/random/boot_id";
@@ -80,11 +75,8 @@ internal sealed class MarkFile : IDisposable
     /// <summary>Returns the numbers in a slot, or null if it is empty or damaged.</summary>
     public long[]? Read(int slot, int count)
     {
-        var length = count * sizeof(long);
-        var bytes = new byte[RecordBytes];
-        var isValid = RandomAccess.Read(_handle, bytes, OffsetOf(slot)) == bytes.Length
-            && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(ChecksumAt)) == Crc32C.Of(bytes.AsSpan(0, ChecksumAt));
-        return isValid ? [.. bytes[..length].Chunk(sizeof(long)).Select(number => BinaryPrimitives.ReadInt64LittleEndian(number))] : null;
+        var bytes = new byte[NumberRecord.Length];
+        return RandomAccess.Read(_handle, bytes, OffsetOf(slot)) == bytes.Length ? NumberRecord.Read(bytes, count) : null;
     }
 
     public void Write(int slot, ReadOnlySpan<long> numbers)
@@ -94,13 +86,8 @@ internal sealed class MarkFile : IDisposable
             return;
         }
 
-        Span<byte> bytes = stackalloc byte[RecordBytes];
-        for (var i = 0; i < numbers.Length; i++)
-        {
-            BinaryPrimitives.WriteInt64LittleEndian(bytes[(i * sizeof(long))..], numbers[i]);
-        }
-
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Crc32C.Of(bytes[..ChecksumAt]));
+        Span<byte> bytes = stackalloc byte[NumberRecord.Length];
+        NumberRecord.Write(bytes, numbers);
         Interlocked.Increment(ref _writers);
         try
         {
@@ -148,7 +135,7 @@ internal sealed class MarkFile : IDisposable
         }
     }
 
-    private static long OffsetOf(int slot) => (long)(slot - Header) * RecordBytes;
+    private static long OffsetOf(int slot) => (long)(slot - Header) * NumberRecord.Length;
 
     /// <summary>
     /// Deletes the file, and ignores all later writes. A file that has missed a write would deny a success at the next start. A missing
