@@ -101,6 +101,12 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         SharedFileCheck.CheckContent(connectionString, serverId);
     }
 
+    public string? FindBrokenWrite(string serverId)
+    {
+        var log = WriteAheadLog.PathOf(Location);
+        return WriteAheadLog.BrokenWriteOf(log) is { } offset ? $"at byte {offset} of {log}" : null;
+    }
+
     public IEnumerable<string> PathsOf(string serverId) => [SqliteFile.EndMarkOf(Location), $"{Location}-wal", $"{Location}-shm", Location];
 
     public JournalCopy Copy(string serverId, string temporary, bool isInUse) => SqliteCopy.Make(Location, serverId, temporary, isInUse);

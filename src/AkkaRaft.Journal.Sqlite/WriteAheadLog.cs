@@ -43,8 +43,11 @@ internal static class WriteAheadLog
     public static string? ErrorOf(string path)
     {
         // If a writer overtakes the scan, new frames seem to follow an invalid one. Only real damage stays in one place.
-        return Scan(path) is { } error && error == Scan(path) ? error : null;
+        return Scan(path).Error is { } error && error == Scan(path).Error ? error : null;
     }
+
+    /// <summary>Returns the offset of a bad frame in the last write, which SQLite will drop, or null. Nobody may be writing.</summary>
+    public static long? BrokenWriteOf(string path) => Scan(path).BrokenAt;
 
     /// <summary>Syncs the log. A killed process may have left a commit in the page cache only, and SQLite treats it as durable.</summary>
     public static void Sync(string path)
@@ -77,13 +80,13 @@ internal static class WriteAheadLog
         }
     }
 
-    private static string? Scan(string path)
+    private static Findings Scan(string path)
     {
         using var file = TryOpen(path, FileAccess.Read);
         var header = new byte[HeaderLength];
         if (file is null || file.ReadAtLeast(header, HeaderLength, throwOnEndOfStream: false) < HeaderLength)
         {
-            return null;
+            return default;
         }
 
         // The header has the magic number at byte 0, the page size at 8, the salt at 16, and the checksum of all that at 24.
@@ -95,19 +98,20 @@ internal static class WriteAheadLog
             || checksum != Continue(0, header.AsSpan(0, 24), isLittleEndian))
         {
             // SQLite syncs the header before it writes any frame.
-            return HasChainedFrames(file) ? $"the header of {Path.GetFileName(path)} is invalid, but the file contains writes" : null;
+            return new(HasChainedFrames(file) ? $"the header of {Path.GetFileName(path)} is invalid, but the file contains writes" : null);
         }
 
         var salt = BinaryPrimitives.ReadUInt64BigEndian(header.AsSpan(16));
         Frame? firstBad = null;
         Frame previous = default;
+        var isBroken = false;
         foreach (var frame in Frames(file, pageSize, checksum, isLittleEndian))
         {
             var isValid = frame.IsChained && frame.Salt == salt;
             if (isValid && firstBad is { } bad && BeginsTransaction(frame, previous))
             {
-                return $"the frame at byte {bad.Offset} of {Path.GetFileName(path)} is invalid, but later writes follow at byte"
-                    + $" {frame.Offset}";
+                return new($"the frame at byte {bad.Offset} of {Path.GetFileName(path)} is invalid, but later writes follow at byte"
+                    + $" {frame.Offset}");
             }
 
             if (!isValid)
@@ -115,10 +119,12 @@ internal static class WriteAheadLog
                 firstBad ??= frame;
             }
 
+            // The frames of the file's earlier uses have another salt. The checksum does not cover it, so it reveals a damaged one.
+            isBroken |= firstBad is not null && (frame.Salt == salt || (frame == firstBad && frame.IsChained));
             previous = frame;
         }
 
-        return null;
+        return new(Error: null, BrokenAt: isBroken ? firstBad?.Offset : null);
     }
 
     private static bool BeginsTransaction(Frame frame, Frame previous)
@@ -149,7 +155,7 @@ internal static class WriteAheadLog
     {
         var bytes = new byte[FrameHeaderLength + pageSize];
         file.Position = HeaderLength;
-        while (file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length)
+        while (file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) is >= FrameHeaderLength and var length)
         {
             // A frame's header has the page number at byte 0, the commit mark at 4, the salt at 8 and the checksum at 16. The checksum
             // covers the first two fields and the page.
@@ -158,11 +164,11 @@ internal static class WriteAheadLog
             checksum = BinaryPrimitives.ReadUInt64BigEndian(bytes.AsSpan(16));
             var page = BinaryPrimitives.ReadUInt32BigEndian(bytes);
             yield return new Frame(
-                Offset: file.Position - bytes.Length,
+                Offset: file.Position - length,
                 page,
                 IsCommit: BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(4)) != 0,
                 Salt: BinaryPrimitives.ReadUInt64BigEndian(bytes.AsSpan(8)),
-                IsChained: page != 0 && checksum == expected);
+                IsChained: length == bytes.Length && page != 0 && checksum == expected);
         }
     }
 
@@ -181,6 +187,8 @@ internal static class WriteAheadLog
 
         return ((ulong)first << 32) | second;
     }
+
+    private readonly record struct Findings(string? Error, long? BrokenAt = null);
 
     /// <summary>A frame of the log. It is chained if its checksum continues the one that is stored in the frame before it.</summary>
     private readonly record struct Frame(long Offset, uint Page, bool IsCommit, ulong Salt, bool IsChained);

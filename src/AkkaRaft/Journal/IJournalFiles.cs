@@ -28,6 +28,11 @@ internal interface IJournalFiles
     {
     }
 
+    /// <summary>
+    /// Returns where a broken write follows the last readable one, or null. The journal has passed its check, and will cut that write off.
+    /// </summary>
+    string? FindBrokenWrite(string serverId);
+
     /// <summary>Frees disk space, each second in the background. Returns what prevents that, or null.</summary>
     string? Maintain() => null;
 

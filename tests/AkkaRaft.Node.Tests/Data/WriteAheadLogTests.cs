@@ -75,6 +75,45 @@ public sealed class WriteAheadLogTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_flipped_bit_anywhere_in_the_last_write_is_found(bool isReused)
+    {
+        Write(rows: isReused ? 40 : 0);
+        SqliteFile.Scalar(_writer, isReused ? "PRAGMA wal_checkpoint(RESTART)" : "PRAGMA user_version=1");
+        var before = Write(rows: 1);
+        var whole = Write(rows: 1);
+        var frameLength = 24 + (int)(long)SqliteFile.Scalar(_writer, "PRAGMA page_size")!;
+        var first = (before.AsSpan().CommonPrefixLength(whole) - Header) / frameLength;
+        Assert.Null(BrokenWriteOf(whole));
+
+        // A commit changes the table, its index and its counter.
+        foreach (var frame in Enumerable.Range(first, 3))
+        {
+            foreach (var at in Enumerable.Range(0, 25).Append(frameLength - 1))
+            {
+                var damaged = whole.ToArray();
+                damaged[Header + (frame * frameLength) + at] ^= 8;
+
+                // A commit mark in the middle of a write makes the rest look like a later one, which proves damage.
+                var broken = BrokenWriteOf(damaged);
+                var isDamage = at is >= 4 and < 8 && WriteAheadLog.ErrorOf($"{Copy}-wal") is not null;
+                Assert.True(isDamage || broken == Header + (frame * frameLength), $"byte {at} of frame {frame}: {broken}");
+            }
+        }
+    }
+
+    [Fact]
+    public void A_write_that_ends_inside_a_frame_is_broken_and_one_that_never_began_is_not()
+    {
+        var before = Write(rows: 1);
+        var after = Write(rows: 1);
+
+        Assert.Null(BrokenWriteOf(before));
+        Assert.NotNull(BrokenWriteOf(after[..^100]));
+    }
+
     [Fact]
     public void The_remains_of_longer_writes_that_never_committed_are_not_damage()
     {
@@ -137,6 +176,12 @@ public sealed class WriteAheadLogTests : IDisposable
         }
 
         return ReadWhileOpen($"{Live}-wal");
+    }
+
+    private long? BrokenWriteOf(byte[] log)
+    {
+        File.WriteAllBytes($"{Copy}-wal", log);
+        return WriteAheadLog.BrokenWriteOf($"{Copy}-wal");
     }
 
     private void Store(byte[] log)

@@ -76,6 +76,43 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Fact]
+    public void A_flipped_bit_anywhere_in_the_last_frame_is_found_as_a_broken_write()
+    {
+        WriteTexts(Id, 1, 3);
+        var path = Segments(Id)[0];
+        var begin = EndOf(path);
+        WriteTexts(Id, 4, 4);
+        var end = EndOf(path);
+        byte[] whole = [];
+        Reopen(() => whole = File.ReadAllBytes(path));
+
+        foreach (var at in Enumerable.Range(begin, end - begin).Where(at => !IsPadding(whole, at)))
+        {
+            var damaged = whole.ToArray();
+            damaged[at] ^= 0x10;
+
+            Assert.True(EndsWithBrokenFrame(path, damaged), $"byte {at - begin} of the frame");
+        }
+    }
+
+    [Fact]
+    public void Neither_zeros_nor_the_old_frames_of_a_reused_file_are_a_broken_write()
+    {
+        WriteTexts(Id, 1, 40, length: 10_000);
+        Delete(Id, 33);
+        for (var record = 41; record <= 70; record++)
+        {
+            // Equal sizes make each new frame end where an old one begins.
+            WriteTexts(Id, record, record, length: 10_000);
+            var path = Segments(Id)[^1];
+            var scan = SegmentScan.Of(path);
+            scan.ReadToEnd();
+
+            Assert.False(scan.EndsWithBrokenFrame);
+        }
+    }
+
+    [Fact]
     public void Segments_are_consecutive_and_a_missing_one_is_detected()
     {
         WriteTexts(Id, 1, 40, length: 10_000);
@@ -198,6 +235,13 @@ public sealed class SegmentTests : JournalProbe
     {
         var header = new SegmentHeader(1, segment, 0, 0, id);
         return (header with { FileLength = header.Length }).ToBytes();
+    }
+
+    private static bool EndsWithBrokenFrame(string path, byte[] bytes)
+    {
+        var scan = new SegmentScan(path, bytes, SegmentScan.HeaderOf(path));
+        scan.ReadToEnd();
+        return scan.EndsWithBrokenFrame;
     }
 
     private static int EndOf(string segment)

@@ -23,6 +23,11 @@ internal sealed class FileJournalFiles(string directory) : IJournalFiles
         .Select(Path.GetFileName)
         .FirstOrDefault(owner => owner != FileNames.Of(serverId));
 
+    public string? FindBrokenWrite(string serverId) =>
+        Exists(serverId) && LogFolder.ScanTail(LogFolder.Of(directory, serverId), serverId) is { EndsWithBrokenFrame: true } tail
+            ? $"at byte {tail.End} of {tail.Path}"
+            : null;
+
     public IEnumerable<string> PathsOf(string serverId) => [LogFolder.Of(directory, serverId)];
 
     public JournalCopy Copy(string serverId, string temporary, bool isInUse) => FileJournalCopy.Make(Location, serverId, temporary);

@@ -69,6 +69,21 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
         return checksum == ChecksumOf(bytes.Slice(HeaderLength, bodyLength), salt) ? PaddedLength(HeaderLength + bodyLength) : 0;
     }
 
+    /// <summary>Whether the bytes begin like the frame after a record, whatever their checksum says.</summary>
+    /// <remarks>A recycled file has older frames here, and a new one has zeros. Either of two fields is enough, as one may be damaged.</remarks>
+    public static bool MayFollow(ReadOnlySpan<byte> bytes, long record)
+    {
+        if (bytes.Length < HeaderLength + FixedBodyLength || !bytes[..HeaderLength].ContainsAnyExcept((byte)0))
+        {
+            return false;
+        }
+
+        var body = bytes[HeaderLength..];
+        var count = BinaryPrimitives.ReadInt32LittleEndian(body[20..]);
+        return BinaryPrimitives.ReadInt64LittleEndian(body) == record
+            || (count > 0 && BinaryPrimitives.ReadInt64LittleEndian(body[8..]) == record + count);
+    }
+
     public static Frame Read(ReadOnlyMemory<byte> bytes)
     {
         var body = bytes.Slice(HeaderLength, BinaryPrimitives.ReadInt32LittleEndian(bytes.Span));

@@ -56,6 +56,8 @@ public sealed class DiskMonitorTests : Akka.TestKit.Xunit2.TestKit
 
         public string? OtherOwner(string serverId) => null;
 
+        public string? FindBrokenWrite(string serverId) => null;
+
         public IEnumerable<string> PathsOf(string serverId) => [];
 
         public JournalCopy Copy(string serverId, string temporary, bool isInUse) => throw new NotSupportedException();
