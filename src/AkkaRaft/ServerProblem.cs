@@ -139,4 +139,7 @@ public enum ProblemKind
 
     /// <summary>The leader's clock is more than a minute ahead of most voters' clocks.</summary>
     ClockAhead,
+
+    /// <summary>The journal has cut off a write that the server may have acknowledged, so it elects no leader until all voters answer.</summary>
+    WriteCutOff,
 }

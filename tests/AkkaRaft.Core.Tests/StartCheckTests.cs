@@ -25,6 +25,34 @@ public sealed class StartCheckTests
         Assert.True(check.IsAnsweredBy([A, B]));
     }
 
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(10, false)]
+    public void A_leader_promises_what_is_on_its_own_disk_and_not_what_it_sends(long last, bool isProved)
+    {
+        var witness = Witness();
+        var heartbeat = new AppendEntries(A, B, new Term(3), new LogIndex(12), new Term(3), [], new LogIndex(12), 1);
+        Tell(witness, heartbeat with { LeaderDurable = new LogIndex(10) }, start: 1);
+
+        var check = StartOf(start: 2, term: 3, last);
+
+        Assert.Equal(isProved, check.Receive(Announce(check, witness), Directory, 1).Proof is not null);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void A_restarted_witness_accuses_another_run_and_not_the_one_that_has_promised(long start, bool isProved)
+    {
+        var witness = Witness();
+        Tell(witness, Acknowledges(term: 3, match: 10), start: 1);
+        var restarted = new StartCheck(B, 5, default, isNew: false) { Promises = new PeerPromises(witness.Promises.TakeRecords()) };
+
+        var check = StartOf(start, term: 3, last: 4);
+
+        Assert.Equal(isProved, check.Receive(Announce(check, restarted), Directory, 5).Proof is not null);
+    }
+
     [Fact]
     public void A_new_server_is_accepted_however_many_others_were_seen()
     {

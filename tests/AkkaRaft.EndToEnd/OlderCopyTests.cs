@@ -34,8 +34,8 @@ public sealed class OlderCopyTests
         var why = await Eventually.GetAsync(
             "the member to find out",
             async () => (await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[member].Contact))?.DownReason);
-        Assert.Contains("The data directory is an outdated copy", why, StringComparison.Ordinal);
-        Assert.Contains("with an empty data directory", why, StringComparison.Ordinal);
+        Assert.Contains("it is an outdated copy", why, StringComparison.Ordinal);
+        Assert.Contains("Replace the whole directory with the latest copy", why, StringComparison.Ordinal);
         cluster.StartNode(away);
         await cluster.SetAsync("goes", "on");
         Assert.Equal("the copy", (await cluster.Session.KeyValue.GetAsync("behind"))!.Value.Text);

@@ -75,6 +75,9 @@ internal sealed class ProtocolView(
     /// <summary>The latest configuration in the log, committed or not (dissertation, section 4.1).</summary>
     public ClusterConfiguration Configuration => state.Configuration;
 
+    /// <summary>The voters of that configuration, incoming and outgoing, except this server.</summary>
+    public IReadOnlyList<ServerId> OtherVoters => [.. state.OtherVoters];
+
     /// <inheritdoc cref="ServerState.MaxFormat" />
     public int MaxFormat => state.MaxFormat;
 
@@ -107,6 +110,21 @@ internal sealed class ProtocolView(
 
     /// <summary>The older history that has stopped this server (<see cref="UnhealthyReasons.SecondCluster"/>), or null.</summary>
     public HistoryFound? OlderHistory => state.History.OlderHistory;
+
+    /// <summary>Whether the <see cref="RestartGuard"/> limits the server's votes.</summary>
+    public bool IsGuarded => state.Guard.IsActive;
+
+    /// <inheritdoc cref="RestartGuard.HasCutWrite" />
+    public bool HasCutWrite => state.Guard.HasCutWrite;
+
+    /// <inheritdoc cref="RestartGuard.Unheard" />
+    public IReadOnlyList<ServerId> UnheardVoters => [.. state.Guard.Unheard];
+
+    /// <inheritdoc cref="RestartGuard.Awaited" />
+    public IReadOnlyList<ServerId> AwaitedVoters => [.. state.Guard.Awaited];
+
+    /// <summary>Whether the <see cref="RestartGuard"/> lets the server campaign.</summary>
+    public bool GuardAllowsCampaign => state.Guard.AllowsCampaign;
 
     /// <summary>Why the server is unhealthy and not ready to serve, as of the last input.</summary>
     public UnhealthyReasons UnhealthyReasons => state.Health.Reasons;
@@ -214,6 +232,9 @@ internal sealed class ProtocolView(
     /// Returns the reports to send at the end of a graceful shutdown. The state machine must have ended with the given mark.
     /// </summary>
     public IEnumerable<StateReport> LastReports(AppliedMark mark) => state.Reports.Last(mark);
+
+    /// <inheritdoc cref="RestartGuard.Describe" />
+    public StartAcknowledged Describe(StartAcknowledged answer) => state.Guard.Describe(answer);
 
     /// <summary>Returns a member's latest report, or null.</summary>
     public StateReport? ReportOf(ServerId member) => state.Reports.Of(member);

@@ -12,7 +12,17 @@ internal abstract record RaftInput(TimeSpan Now);
 // The paper's figure 2: messages, timers, clients, the disk and the state machine.
 
 /// <summary>The first input: the journal has been replayed and the server is ready.</summary>
-internal sealed record Started(TimeSpan Now) : RaftInput(Now);
+internal sealed record Started(TimeSpan Now) : RaftInput(Now)
+{
+    /// <summary>
+    /// Whether the server may have run on this disk before. The shell then asks the other voters about their logs, and reports each answer
+    /// as <see cref="StartAnswered"/>.
+    /// </summary>
+    public bool IsRestart { get; init; }
+
+    /// <summary>Whether the journal has cut a broken write off its end, and no leader has made up for that since.</summary>
+    public bool HasCutWrite { get; init; }
+}
 
 /// <summary>A message from a peer has arrived.</summary>
 internal sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : RaftInput(Now)
@@ -147,6 +157,9 @@ internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftIn
 internal sealed record SubmitAdminEntry(TimeSpan Now, IRequest Request, EntryPayload Decision) : RaftInput(Now);
 
 // Health, forming and stopping.
+
+/// <summary>A peer of the given history has answered this run's <see cref="StartAnnounced"/>.</summary>
+internal sealed record StartAnswered(TimeSpan Now, StartAcknowledged Answer, long History) : RaftInput(Now);
 
 /// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
 internal sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);

@@ -105,6 +105,7 @@ internal sealed class RaftServer
             StepDown(removed, handsOver: true);
         }
 
+        _state.Guard.Observe();
         var newRole = NoteRoleChange();
         (Role as LeaderState)?.AppendOwnEntries();
         _state.Failures.AskIfDue();
@@ -209,8 +210,11 @@ internal sealed class RaftServer
     {
         switch (input)
         {
-            case Started:
-                Start();
+            case Started started:
+                Start(started);
+                break;
+            case StartAnswered answered:
+                OnStartAnswered(answered);
                 break;
             case MessageReceived received:
                 OnMessage(received);
@@ -319,11 +323,12 @@ internal sealed class RaftServer
 
     private bool IsAnsweredHere(Read read) => read.Consistency != ReadConsistency.Linearizable || _state.Term.Role == RaftRole.Leader;
 
-    private void Start()
+    private void Start(Started started)
     {
         _state.Require(!_started, $"started twice");
         _started = true;
         _state.Term.StartedAt = _state.Now;
+        _state.Guard.OnStarted(started);
         if (_snapshots.Last is { } snapshot)
         {
             _state.Commits.Restore(snapshot);
@@ -331,6 +336,15 @@ internal sealed class RaftServer
 
         _state.Timer.Reset();
         _formation.Continue();
+    }
+
+    /// <summary>Adopts a voter's later term, because the guard allows only elections beyond it.</summary>
+    private void OnStartAnswered(StartAnswered answered)
+    {
+        if (_state.Guard.OnAnswered(answered) && answered.Answer.CurrentTerm > _state.CurrentTerm)
+        {
+            BecomeFollower(answered.Answer.CurrentTerm, null);
+        }
     }
 
     private void BeginIfNew(ClusterConfiguration initial)

@@ -39,6 +39,7 @@ internal sealed class ServerState
         Failures = new FailedEntry(this);
         Stop = new GracefulShutdown(this);
         Checks = new PendingChecks(this);
+        Guard = new RestartGuard(this);
         foreach (var entry in entries)
         {
             Track(entry);
@@ -91,6 +92,8 @@ internal sealed class ServerState
 
     public PendingChecks Checks { get; }
 
+    public RestartGuard Guard { get; }
+
     /// <summary>Whether the state may be kept in a snapshot: it has not failed, and no digest has put it in doubt.</summary>
     public bool HasSoundState => Failures.Current is null && !Checks.DoubtsState;
 
@@ -121,6 +124,9 @@ internal sealed class ServerState
     /// </summary>
     public bool MayBeNeededAsLeader =>
         Configurations.IsVoterSince(SettledIndex, Id) || (BlocksCandidate && Configuration.Learners.Contains(Id));
+
+    /// <summary>Whether only a passing condition, such as a stalled journal, could keep this server from campaigning.</summary>
+    public bool MayEverCampaign => MayBeNeededAsLeader && !HasStaleIncarnation && Options.Priority >= 0 && History.OlderHistory is null;
 
     /// <summary>Whether this server's vote, for itself or for another, still waits for the disk. That election is not over yet.</summary>
     public bool IsWritingVote => Term.VotedFor is not null && !Writes.TermAndVoteAreDurable;

@@ -16,7 +16,7 @@ internal readonly record struct Reception(bool IsInput, RaftMessage? Reply = nul
 /// </summary>
 /// <remarks>
 /// Runs need no order: for a server that is still asking, every other run of its data directory is an earlier one. A rollback is detected
-/// only if a peer that remembers the lost promise replies. Peers forget promises when they restart.
+/// only if a peer that remembers the lost promise replies. <see cref="RestartGuard"/> gives the peers time for that.
 /// </remarks>
 /// <param name="id">The server.</param>
 /// <param name="start">A random number that identifies this run of the server.</param>
@@ -24,12 +24,19 @@ internal readonly record struct Reception(bool IsInput, RaftMessage? Reply = nul
 /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
 internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
 {
-    /// <summary>How many peers are remembered. Limited because any process can claim to be a member.</summary>
+    /// <summary>How many answers are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
     private readonly Dictionary<ServerId, LastAnswer> _answers = [];
-    private readonly Dictionary<DataDirectoryId, Promises> _promises = [];
-    private long _received;
+
+    /// <summary>The answers that the protocol has not been given yet.</summary>
+    private readonly List<StartAnswered> _untaken = [];
+
+    /// <summary>What the peers have promised to this run, and to earlier ones.</summary>
+    public PeerPromises Promises { get; init; } = new();
+
+    /// <summary>The protocol, whose term and log each answer describes.</summary>
+    public ProtocolView? Protocol { get; init; }
 
     /// <summary>The start id, which every message from this server carries.</summary>
     public long Start => start;
@@ -41,19 +48,36 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
     public IEnumerable<StartAnnounced> AnnouncementsTo(IEnumerable<ServerId> servers) =>
         servers.Where(server => !IsAnsweredBy(server)).Select(AnnouncementTo);
 
+    /// <summary>Whether a timer must repeat the question. A group that sleeps instead asks a silent peer when that one starts.</summary>
+    public bool NeedsTimer(IReadOnlyList<ServerId> voters) =>
+        voters.Count > 0 && (Protocol is { IsGuarded: true } || (Protocol is not { Options.Sleeps: true } && !IsAnsweredBy(voters)));
+
+    /// <summary>Creates the announcements for that timer. While the <see cref="RestartGuard"/> holds, it needs recent answers.</summary>
+    public IReadOnlyList<StartAnnounced> RepeatedAnnouncementsTo(IEnumerable<ServerId> voters) =>
+        [.. Protocol is { IsGuarded: true } ? voters.Select(AnnouncementTo) : AnnouncementsTo(voters)];
+
+    /// <summary>Returns the answers that have arrived since the last call, as inputs for the protocol.</summary>
+    public IReadOnlyList<RaftInput> TakeAnswers(TimeSpan now)
+    {
+        IReadOnlyList<RaftInput> inputs = [.. _untaken.Select(answered => answered with { Now = now })];
+        _untaken.Clear();
+        return inputs;
+    }
+
     /// <summary>Records the promise that a peer's message implies, and decides what to do with the message.</summary>
-    public Reception Receive(RaftMessage message, long incarnation, long senderStart)
+    public Reception Receive(RaftMessage message, long incarnation, long senderStart, long history = 0)
     {
         var from = message.From;
-        var promises = PromisesOf(new DataDirectoryId(from, incarnation));
-        promises.Add(senderStart, Promise.Of(message));
+        var directory = (long)StableHash.Empty.Add(from.Value).Add(incarnation).Value;
+        Promises.Add(directory, senderStart, Promise.Of(message));
         switch (message)
         {
             case StartAnnounced question:
-                var promised = promises.OfRunsOtherThan(senderStart);
-                return new Reception(false, new StartAcknowledged(id, from, onDisk.Term, senderStart, question.Round, promised));
+                var promised = Promises.OfRunsOtherThan(directory, senderStart);
+                var reply = new StartAcknowledged(id, from, onDisk.Term, senderStart, question.Round, promised);
+                return new Reception(false, Protocol?.Describe(reply) ?? reply);
             case StartAcknowledged answer:
-                return OnAcknowledged(answer, incarnation);
+                return OnAcknowledged(answer, incarnation, history);
         }
 
         if (!_answers.TryGetValue(from, out var last))
@@ -66,7 +90,7 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
         return last.Incarnation == incarnation ? new Reception(true) : new Reception(false, AnnouncementTo(from));
     }
 
-    private Reception OnAcknowledged(StartAcknowledged answer, long incarnation)
+    private Reception OnAcknowledged(StartAcknowledged answer, long incarnation, long history)
     {
         if (answer.Start != start || answer.Round != NextRound(answer.From))
         {
@@ -82,9 +106,12 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
         {
             // Keep the table bounded. The peers that are dropped here will be asked again.
             _answers.Clear();
+            _untaken.Clear();
         }
 
         _answers[answer.From] = new LastAnswer(incarnation, answer.Round);
+        _untaken.RemoveAll(earlier => earlier.Answer.From == answer.From);
+        _untaken.Add(new StartAnswered(Now: default, answer, history));
         return new Reception(false);
     }
 
@@ -99,48 +126,5 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
 
     private bool IsAnsweredBy(ServerId server) => isNew || server == id || _answers.ContainsKey(server);
 
-    private Promises PromisesOf(DataDirectoryId sender)
-    {
-        if (!_promises.TryGetValue(sender, out var promises))
-        {
-            if (_promises.Count == MaxRemembered)
-            {
-                _promises.Remove(_promises.MinBy(other => other.Value.ReceivedAt).Key);
-            }
-
-            promises = new Promises();
-            _promises.Add(sender, promises);
-        }
-
-        promises.ReceivedAt = ++_received;
-        return promises;
-    }
-
-    private readonly record struct DataDirectoryId(ServerId Server, long Incarnation);
-
     private readonly record struct LastAnswer(long Incarnation, long Round);
-
-    /// <summary>What the runs of one data directory have promised. It keeps the highest promise, and the highest of another run.</summary>
-    private sealed class Promises
-    {
-        private long _runOfHighest;
-        private Promise _highest;
-        private Promise _highestOfOthers;
-
-        public long ReceivedAt { get; set; }
-
-        public Promise OfRunsOtherThan(long run) => run == _runOfHighest ? _highestOfOthers : _highest;
-
-        public void Add(long run, Promise promise)
-        {
-            if (run != _runOfHighest)
-            {
-                var isHighest = promise.CompareTo(_highest) > 0;
-                _highestOfOthers = isHighest ? _highest : Promise.Max(_highestOfOthers, promise);
-                _runOfHighest = isHighest ? run : _runOfHighest;
-            }
-
-            _highest = Promise.Max(_highest, promise);
-        }
-    }
 }

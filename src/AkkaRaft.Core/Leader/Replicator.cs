@@ -179,6 +179,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
             LeaderApplied = applied,
+            LeaderDurable = state.Writes.DurableIndex,
             PrevLogHash = isProbe ? state.Log.HashAt(previous, isOrdered) : 0,
             IsHashOrdered = isOrdered,
             LaterDigest = digest.At > last ? digest : default,

@@ -45,4 +45,7 @@ public sealed record AppendEntries(
 
     /// <summary>The last committed digest, if it comes after these entries. The follower need not check the earlier ones.</summary>
     internal DigestPosition LaterDigest { get; init; }
+
+    /// <summary>The last entry on the leader's disk. It is the leader's <see cref="Promise"/>, because a leader sends no replies.</summary>
+    internal LogIndex LeaderDurable { get; init; }
 }

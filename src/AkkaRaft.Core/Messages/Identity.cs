@@ -18,7 +18,19 @@ public sealed record StartAnnounced(ServerId From, ServerId To, Term Term, long 
 /// <param name="Round">The round of the question.</param>
 /// <param name="Promised">The latest term and index that the receiver's other runs have reported as durable.</param>
 public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, long Start, long Round, Promise Promised)
-    : RaftMessage(From, To, Term);
+    : RaftMessage(From, To, Term)
+{
+    /// <summary>The sender's current term, which may not be durable yet. This and the rest are for the <see cref="RestartGuard"/>.</summary>
+    internal Term CurrentTerm { get; init; }
+
+    /// <summary>The sender's last durable entry, or 0 if it never campaigns.</summary>
+    internal LogIndex LastLogIndex { get; init; }
+
+    internal Term LastLogTerm { get; init; }
+
+    /// <summary>Whether the sender has had no leader since it started.</summary>
+    internal bool IsCold { get; init; }
+}
 
 /// <summary>Says that the sender is not in a cluster yet, and asks whether the receiver is. See <see cref="ClusterFormation"/>.</summary>
 /// <param name="From">The server without a history.</param>

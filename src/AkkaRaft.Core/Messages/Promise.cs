@@ -10,6 +10,7 @@ public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<P
     public static Promise Of(RaftMessage message) => message switch
     {
         AppendEntriesReply { Success: true } reply => new Promise(reply.Term, reply.MatchIndex),
+        AppendEntries request => new Promise(request.Term, request.LeaderDurable),
         InstallSnapshotReply { Installed: true } reply => new Promise(reply.Term, reply.SnapshotIndex),
         _ => new Promise(message.Term, LogIndex.Zero),
     };

@@ -21,7 +21,7 @@ internal sealed class FollowerState(
 
     private bool MayTakeOver =>
         State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Health.Level != HealthLevel.Unhealthy
-        && State.Stop.Phase == StopPhase.None;
+        && State.Stop.Phase == StopPhase.None && State.Guard.AllowsCampaign;
 
     public override void Handle(RaftInput input)
     {

@@ -18,8 +18,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     public virtual bool IsAsleep => false;
 
     protected bool MayCampaign =>
-        State.MayBeNeededAsLeader && !State.Writes.HasStalled && !State.HasStaleIncarnation && State.Options.Priority >= 0
-        && State.History.OlderHistory is null && State.Stop.Phase == StopPhase.None;
+        State.MayEverCampaign && !State.Writes.HasStalled && State.Stop.Phase == StopPhase.None && State.Guard.AllowsCampaign;
 
     public virtual void Handle(RaftInput input)
     {
@@ -90,7 +89,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         var isFree = State.Term.VotedFor is null && State.Term.Leader is null;
         var granted = (isFree || State.Term.VotedFor == request.From)
             && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
-            && State.MayVoteAs(request.ToIncarnation);  // Not in figure 2: a server that has lost its disk must not vote.
+            && State.MayVoteAs(request.ToIncarnation)   // Not in figure 2: a server that has lost its disk, or its end, must not vote.
+            && State.Guard.Allows(request.From, request.Term, request.LastLogIndex, request.LastLogTerm);
         if (granted)
         {
             GrantVote(request.From);
@@ -181,7 +181,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
             && !State.Writes.HasStalled
             && !State.IsWritingVote
-            && State.MayVoteAs(request.ToIncarnation);
+            && State.MayVoteAs(request.ToIncarnation)
+            && State.Guard.Allows(request.From, request.Term.Next, request.LastLogIndex, request.LastLogTerm);
         var granted = couldVote && !HasLiveLeader && !State.MustHonorLease;
         State.Post(new PreVoteReply(State.Id, request.From, State.CurrentTerm, request.Term, granted)
         {

@@ -27,6 +27,9 @@ internal sealed record GroupReport(
     /// <summary>Whether the server's state machine has caught up once since the server started.</summary>
     public bool HasApplied { get; init; }
 
+    /// <inheritdoc cref="Core.Identity.RestartGuard.HasCutWrite" />
+    public bool HasCutWrite { get; init; }
+
     /// <summary>How far the server has come. This is kept up to date only while the server is catching up.</summary>
     public (LogIndex Applied, long SnapshotBytes) Progress { get; init; }
 

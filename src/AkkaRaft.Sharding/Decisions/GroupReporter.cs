@@ -20,7 +20,7 @@ internal sealed class GroupReporter
 
     /// <summary>Whether an election timeout would start a campaign now, so that the node must hear of it first.</summary>
     public static bool WouldCampaign(ProtocolView server, TimeSpan now) =>
-        !HasLeader(server) && now >= server.ElectionDeadline && server.Configuration.IsVoter(server.Id);
+        !HasLeader(server) && now >= server.ElectionDeadline && server.Configuration.IsVoter(server.Id) && server.GuardAllowsCampaign;
 
     /// <summary>Returns a new report, or null if nothing has changed. Call this after each step.</summary>
     /// <param name="server">The server.</param>
@@ -39,7 +39,7 @@ internal sealed class GroupReporter
         var isSame = _reported is { } last && last.Role == server.Role && last.Term == server.CurrentTerm && last.Leader == leader
             && ReferenceEquals(last.Configuration, server.Configuration) && last.IsSettled == isSettled
             && ReferenceEquals(last.Problems, problems) && ReferenceEquals(last.Handlers, Handlers)
-            && (leader is not null || last.LastLogIndex == server.LastLogIndex)
+            && (leader is not null || last.LastLogIndex == server.LastLogIndex) && last.HasCutWrite == server.HasCutWrite
             && last.IsCaughtUp == _isCaughtUp && last.HasApplied == hasApplied && (!isProgressDue || last.Progress == progress);
         if (isSame)
         {
@@ -53,6 +53,7 @@ internal sealed class GroupReporter
             LastLogIndex = server.LastLogIndex,
             IsCaughtUp = _isCaughtUp,
             HasApplied = hasApplied,
+            HasCutWrite = server.HasCutWrite,
             Progress = progress,
             Handlers = Handlers,
         };

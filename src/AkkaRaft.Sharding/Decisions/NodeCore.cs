@@ -48,6 +48,10 @@ internal sealed class NodeCore
     /// <summary>Whether the node's region has stopped permanently, because it has met an older one.</summary>
     public bool IsAbandoned { get; private set; }
 
+    /// <summary>Whether each replica has all that it may have acknowledged in a write which the node's journal has cut off.</summary>
+    public bool HasMadeUpForCut => !IsStopping && !IsAbandoned
+        && (Maps.Latest is null || (Replicas.IsOpen && Replicas.All.All(replica => replica.State is { HasCutWrite: false })));
+
     /// <inheritdoc cref="RegionFacts" />
     public RegionFacts Facts() => _planning.Facts();
 

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Wire;
 
@@ -24,6 +25,9 @@ internal record LinkSetup(
 
     /// <summary>The last record that the journal has confirmed.</summary>
     public virtual long Written => 0;
+
+    /// <summary>What the nodes have reported to earlier runs. A proxy keeps nothing.</summary>
+    public virtual PeerPromises? Promises => null;
 
     /// <exception cref="RaftConfigurationException">This process's extractor is not the one that the region was formed with.</exception>
     public void RequireGroups(PlacementMap map)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Data;
 using AkkaRaft.Sharding.Placement;
 
@@ -46,6 +47,8 @@ internal sealed record NodeSetup : LinkSetup
     public override bool IsProxy => false;
 
     public override long Written => Data.Journal.LastConfirmed;
+
+    public override PeerPromises Promises => Data.Promises.Table;
 
     public string Directory => Data.Path;
 

@@ -38,7 +38,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     private TimeSpan _nextComplaint;
     private long _sent;
 
-    public NodeStartCheck StartCheck { get; } = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), setup.Written);
+    public NodeStartCheck StartCheck { get; } = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), setup.Written, setup.Promises);
 
     public ClusterMembers Cluster { get; } = new(context.System, setup.Options.Role);
 

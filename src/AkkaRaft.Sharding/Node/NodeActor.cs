@@ -370,6 +370,12 @@ internal sealed class NodeActor : LinkActor
         _condition.OnTick(_core.Maps.Current);
         _metrics.OnNodeProblems(_condition.Problems.All);
         _setup.Journal.Tell(new CheckJournal());
+        _setup.Data.Promises.SaveInBackground();
+        if (_setup.Data.Cut.IsSet && _core.HasMadeUpForCut)
+        {
+            _setup.Data.Cut.Clear();
+        }
+
         if (_awaitsHandOver is { } waiting && _core.HasHandedOver)
         {
             _awaitsHandOver = null;

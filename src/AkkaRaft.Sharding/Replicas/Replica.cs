@@ -47,6 +47,8 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IRepli
     /// </remarks>
     public int MinVotersForActivation => local.Placement.Replicas.Length;
 
+    public bool HasNodeRestarted => node.Setup.Map is not null;
+
     public static string TooFewVoters(int voters) =>
         $"it has {voters} of its {PlacementMap.ReplicasPerGroup} voters, and waits until the other replicas have its data";
 
@@ -56,6 +58,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IRepli
         Replica = this,
         Incarnation = MemberSteps.IncarnationOf(local.Id.Node),
         Background = node.Setup.Background,
+        Cut = node.Setup.Data.Cut,
         Mark = new MarkSlot(() => node.Marks, local.Group - RegionGroup.Placement),
         ClientFactory = () => new OwnClient(node.CreateClient(local.Group), local.Id.Name.Value),
 

@@ -32,6 +32,8 @@ internal sealed class DataDirectory : IDisposable
         _lock = held;
         _lockInUse = new FileInUse(held.Name);
         _warn = warn;
+        Cut = new CutMark(this);
+        Promises = new PromiseFile(this);
     }
 
     public string Path { get; }
@@ -39,6 +41,10 @@ internal sealed class DataDirectory : IDisposable
     public RaftJournal Journal { get; }
 
     public DirectoryIdentity Owner { get; }
+
+    public CutMark Cut { get; }
+
+    public PromiseFile Promises { get; }
 
     /// <summary>Whether a server has run here. This is true after a repair, even if the server has not received the data yet.</summary>
     public bool IsUsed => WasRepaired || HasIdentity;
@@ -87,7 +93,7 @@ internal sealed class DataDirectory : IDisposable
                 throw ban;
             }
 
-            var directory = new DataDirectory(path, journal, owner, held, warn);
+            var directory = Writing(path, () => new DataDirectory(path, journal, owner, held, warn));
             NestedDirectories.Locked[directory] = WithoutLinks(path);
             return directory;
         }
@@ -117,6 +123,10 @@ internal sealed class DataDirectory : IDisposable
         RequireJournal();
         Journal.LastConfirmed = 0;
         Journal.Prepare(new ServerId(Owner.Server));
+        if (Writing(Path, () => Journal.Files?.FindBrokenWrite(Owner.Server)) is { } broken)
+        {
+            Writing(Path, () => Cut.Set(broken));
+        }
 
         // Nothing may be acknowledged while a power cut could still take the new files out of their folders.
         Writing(Path, () => DiskSync.SyncDirectoryAndParent(Path));
@@ -205,6 +215,35 @@ internal sealed class DataDirectory : IDisposable
         change();
     }
 
+    /// <summary>
+    /// Changes a file whose former content is still safe. The next run makes up for a change that comes too late, or that fails. So a
+    /// failure is only logged.
+    /// </summary>
+    /// <returns>Whether the change has succeeded.</returns>
+    public bool TryChange(string file, Action change, bool warns = true)
+    {
+        using var scope = _gate.EnterScope();
+        try
+        {
+            if (!_isDisposed)
+            {
+                RequireInPlace();
+                change();
+            }
+
+            return !_isDisposed;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            if (warns && failure is not FileGoneException)
+            {
+                Warn($"the file '{file}' cannot be updated. {failure.Message}");
+            }
+
+            return false;
+        }
+    }
+
     /// <summary>Tells the operator what happens, after the owner's name.</summary>
     public void Warn(string text) => _warn($"{(Owner.IsRegion ? Owner.Cluster : Owner.Server)}: {text}");
 
@@ -245,6 +284,7 @@ internal sealed class DataDirectory : IDisposable
     public void Dispose()
     {
         using var scope = _gate.EnterScope();
+        Promises.Save();
         _isDisposed = true;
         NestedDirectories.Locked.TryRemove(this, out _);
         using (_lock)

@@ -12,8 +12,9 @@ internal static class DirectoryBan
     private const string FileName = "banned";
 
     public static string Outdated(string proof) =>
-        $"it is an outdated copy: {proof}. Replace the whole directory with the latest copy. If there is none, move it aside and start"
-        + " the node with an empty one: it gets its data from the other nodes. Writes that exist only on this node will be lost";
+        $"it is an outdated copy, or has lost its last writes: {proof}. Replace the whole directory with the latest copy. If the journal is"
+        + $" in a database, restore that instead, and delete the file '{FileName}'. If there is no later copy, move the data aside and"
+        + " start the node without it: it gets its data from the other nodes. Writes that exist only on this node will be lost";
 
     public static string HasLostWrites(string verdict) =>
         $"{verdict}. A member has probably started from an old copy of its disk. Keep this directory, and choose whose writes stay: see"

@@ -65,6 +65,12 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void WaitsToBeAdded(Term term) =>
         Info(term, "waiting to be added to a cluster. {Advice}", FormationText.HowToAdd(settings.ServerId, settings.Members));
 
+    public void WaitsForVoters(Term term, IReadOnlyList<ServerId> voters, TimeSpan limit) => Info(
+        term,
+        "waiting up to {Seconds} s for {Voters} before the first election, because a silent voter may have later writes",
+        Math.Ceiling(limit.TotalSeconds),
+        string.Join(", ", voters));
+
     public void Waits(Term term, string what) => Info(term, "{What}", what);
 
     public void Joined(Term term, ClusterConfiguration configuration, long history) =>

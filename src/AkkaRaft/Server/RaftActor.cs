@@ -78,7 +78,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _replica = setup.Replica;
         var directory = _replica?.Attach(_server)
             ?? new PeerDirectory(Context, settings, _server, setup.Discovery, setup.Hooks.Interceptor);
-        _peers = new PeerTransport(settings, _server, directory, _journal);
+        _peers = new PeerTransport(settings, _server, directory, _journal, setup.Data);
 
         _reports = new ReportTransport(settings, _server, _peers, stateMachines);
         _pending = new PendingRequests(setup, _server, directory);
@@ -175,6 +175,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// <summary>Handles the messages for which the current role has no handler of its own.</summary>
     private void InEveryRole()
     {
+        Command<PeerMessage<StartAcknowledged>>(OnStartAcknowledged);
         Command<PeerMessage>(OnOtherPeerMessage);
         Command<TimerTick>(OnOtherTimer);
         Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
@@ -324,6 +325,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _start.AskIfStarted(received);
     }
 
+    private void OnStartAcknowledged(PeerMessage received)
+    {
+        _peers.AcceptsFrom(received, Sender);
+        Step(_peers.StartCheck.TakeAnswers(_server.Now));
+    }
+
     private void Deliver(PeerMessage received)
     {
         _server.Diagnostics.Traces.Begin(received.TraceParent);
@@ -394,6 +401,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         }
 
         ReportProblems();
+        _setup.Data?.Promises.SaveInBackground();
         _stateMachine.EndRestIfNeeded();
     }
 
@@ -419,7 +427,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnRegionNews(IRegionNews message)
     {
         Step(_replica!.Handle(message));
-        _start.AskAgain();
+        _start.AskUnanswered();
     }
 
     private static void ThrowStateMachineStopped() => throw new InvalidOperationException("The state machine's actor has stopped.");
@@ -473,7 +481,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         // The effects only collect their replies, so that each client gets one message.
         Flush();
-        _start.UpdateIdentity();
+        _start.UpdateDirectory();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
         _problems.UpdateAvailability();
         _stateMachine.EndRestIfNeeded();
@@ -682,21 +690,15 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void Asking()
     {
         Command<PeerMessage>(received => Enter(_start.OnPeerMessage(received, Sender)));
-        Command<StartCheckTimeout>(_ => StartWithoutAllAnswers());
+        Command<StartCheckTimeout>(_ => StartProtocol());
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         CommandAny(_ => Stash.Stash());
-    }
-
-    private void StartWithoutAllAnswers()
-    {
-        StartProtocol();
-        _start.AskAgain();
     }
 
     private void StartProtocol()
     {
         Become(Follower);
-        Step(new Started(_server.Now));
+        Step(_start.FirstInputs());
         Step(_replica?.OnStarted() ?? []);  // A region chooses the first members itself.
         _peers.Directory.WatchConnections();
         _start.OnStarted();

@@ -33,6 +33,8 @@ internal sealed class ServerStart(
 {
     /// <summary>The format that this run has passed to the data directory, or 0 until it has a history.</summary>
     private int _writtenFormat;
+    private bool _isRestart;
+    private bool _hasCutWrite;
 
     /// <summary>The protocol, for the actor to step. The other parts get only its view.</summary>
     public RaftServer Protocol
@@ -44,8 +46,7 @@ internal sealed class ServerStart(
     /// <summary>Whether the last run stopped between recording a trim and deleting the records.</summary>
     public bool HasUnfinishedTrim => replay.HasUnfinishedTrim;
 
-    private IEnumerable<ServerId> OtherVoters =>
-        server.Protocol.Configuration.Voters.Union(server.Protocol.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
+    private IReadOnlyList<ServerId> OtherVoters => server.Protocol.OtherVoters;
 
     public StartPhase OnReplayed(long lastSequenceNr)
     {
@@ -110,7 +111,8 @@ internal sealed class ServerStart(
             return StartPhase.Ready;
         }
 
-        Ask(settings.Protocol.ElectionTimeoutMin);
+        Announce(OtherVoters);
+        server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), settings.Protocol.ElectionTimeoutMin);
         return StartPhase.Asking;
     }
 
@@ -145,25 +147,35 @@ internal sealed class ServerStart(
         }
     }
 
-    /// <summary>Asks the voters that have not answered yet. Any one of them may hold the only evidence of a disk rollback.</summary>
+    /// <summary>Asks the voters that have not answered yet, because a new link may lead to one of them.</summary>
+    public void AskUnanswered() => Announce(OtherVoters);
+
+    /// <summary>Asks the voters whose answers are still needed. Any one of them may hold the only evidence of a disk rollback.</summary>
     public void AskAgain()
     {
-        if (settings.Protocol.Sleeps)
+        foreach (var announcement in peers.StartCheck.RepeatedAnnouncementsTo(OtherVoters))
         {
-            Announce(OtherVoters);
+            peers.Send(announcement);
         }
-        else if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
-        {
-            Ask(settings.Protocol.ElectionTimeoutMax);
-        }
+
+        SetTimerIfNeeded();
+    }
+
+    /// <summary>Returns the inputs that begin the protocol.</summary>
+    public IReadOnlyList<RaftInput> FirstInputs()
+    {
+        var started = new Started(server.Now) { IsRestart = _isRestart, HasCutWrite = setup.Cut is { IsSet: true } };
+        return [started, .. peers.StartCheck.TakeAnswers(server.Now)];
     }
 
     public void OnStarted()
     {
-        // No timer asks again for a group that sleeps, and a peer may have started while this server waited for the answers.
-        if (settings.Protocol.Sleeps)
+        // A peer may have started while this server waited for the answers.
+        AskUnanswered();
+        SetTimerIfNeeded();
+        if (server.Protocol is { HasCutWrite: false, UnheardVoters: [_, ..] unheard })
         {
-            Announce(OtherVoters);
+            server.Logger.WaitsForVoters(server.CurrentTerm, unheard, settings.Protocol.ColdStartWait);
         }
 
         if (settings.Join && !server.Protocol.Configuration.Members.Any())
@@ -179,12 +191,18 @@ internal sealed class ServerStart(
     }
 
     /// <summary>
-    /// Writes the history into the data directory once the server has one, and the format whenever that rises. Call this after each step.
-    /// A server gets its history from its journal, a formation, a leader or a restore.
+    /// Writes the history into the data directory once the server has one, and the format whenever that rises. It also removes the mark of
+    /// a cut write. Call this after each step. A server gets its history from its journal, a formation, a leader or a restore.
     /// </summary>
-    public void UpdateIdentity()
+    public void UpdateDirectory()
     {
         var protocol = server.Protocol;
+        if (_hasCutWrite && !protocol.HasCutWrite)
+        {
+            setup.Data?.Cut.Clear();
+        }
+
+        _hasCutWrite = protocol.HasCutWrite;
         var format = ClusterFormat.NeededFor(protocol.Configuration);
         if (format > _writtenFormat && setup.Data is { } directory && protocol.History != 0 && protocol.Configuration.Members.Any())
         {
@@ -305,11 +323,17 @@ internal sealed class ServerStart(
 
         // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
         var isNew = state.IsEmpty && setup.Incarnation is null;
-        peers.StartCheck = new StartCheck(settings.ServerId, setup.Hooks.NewId(), onDisk, isNew);
+        _isRestart = !state.IsEmpty || setup.Replica is { HasNodeRestarted: true };
+        var run = setup.Hooks.NewId();
         var founderIds = founders.Select(member => member.Id);
         Protocol = new RaftServer(
             settings.ServerId, founderIds, state, options, setup.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark));
         server.Open(Protocol.View);
+        peers.StartCheck = new StartCheck(settings.ServerId, run, onDisk, isNew)
+        {
+            Promises = setup.Data?.Promises.Table ?? new PeerPromises(),
+            Protocol = Protocol.View,
+        };
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
         replay.State = new PersistentState();
@@ -342,10 +366,12 @@ internal sealed class ServerStart(
         MaxEventBacklogBytes = settings.MaxEventBacklogBytes,
     };
 
-    private void Ask(TimeSpan timeout)
+    private void SetTimerIfNeeded()
     {
-        Announce(OtherVoters);
-        server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), timeout);
+        if (peers.StartCheck.NeedsTimer(OtherVoters))
+        {
+            server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), settings.Protocol.ElectionTimeoutMax);
+        }
     }
 
     private void Announce(IEnumerable<ServerId> voters)

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 
@@ -23,6 +24,20 @@ public sealed class NodeStartCheckTests
 
         Assert.Equal(passes, restarted.OnAnswer(Witness, _witness.AnswerFor(Node)));
         Assert.Equal(passes, restarted.Proof is null);
+    }
+
+    [Theory]
+    [InlineData(1UL, true)]
+    [InlineData(2UL, false)]
+    public void A_restarted_witness_accuses_another_run_and_not_the_one_that_has_reported(ulong start, bool passes)
+    {
+        var promises = new PeerPromises();
+        new NodeStartCheck(start: 98, onDisk: 0, promises).OnReceived(Node, senderStart: 1, written: 50);
+        var witness = new NodeStartCheck(start: 99, onDisk: 0, new PeerPromises(promises.TakeRecords()));
+        var node = new NodeStartCheck(start, onDisk: 10);
+        witness.OnReceived(Node, start, written: 10);
+
+        Assert.Equal(passes, node.OnAnswer(Witness, witness.AnswerFor(Node)));
     }
 
     [Fact]
@@ -53,15 +68,10 @@ public sealed class NodeStartCheckTests
         _witness.OnReceived(Node, original.Start, written: 50);
         original.OnAnswer(Witness, _witness.AnswerFor(Node));
 
-        // After this many copies, the witness has forgotten the original's run.
-        for (var copy = 2UL; copy < 10; copy++)
-        {
-            _witness.OnReceived(Node, copy, written: 30);
-        }
-
+        _witness.OnReceived(Node, senderStart: 2, written: 30);
         _witness.OnReceived(Node, original.Start, written: 60);
 
-        Assert.Equal(new SeenStart(original.Start, WrittenBefore: 50), _witness.AnswerFor(Node));
+        Assert.Equal(new SeenStart(original.Start, WrittenBefore: 30), _witness.AnswerFor(Node));
         Assert.True(original.OnAnswer(Witness, _witness.AnswerFor(Node)));
     }
 }

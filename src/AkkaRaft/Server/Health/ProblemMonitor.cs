@@ -178,6 +178,15 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());
         }
 
+        if (server.Protocol is { HasCutWrite: true, Leader: null, AwaitedVoters: [_, ..] awaited })
+        {
+            yield return new(
+                ProblemKind.WriteCutOff,
+                $"{Id} has cut a broken write off its journal, and may have acknowledged it. It elects no leader without"
+                + $" {string.Join(", ", awaited)}, which may have the only copy. Start each of them with its data. If that data is lost,"
+                + $" stop this node, delete {setup.Cut?.Path}, and start it again. That gives up the write");
+        }
+
         if (server.Protocol.State.FailingTimers is var (count, first))
         {
             var which = count == 1 ? "the timer" : $"{count} timers, among them";

@@ -3,6 +3,7 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Transport;
@@ -10,7 +11,8 @@ using AkkaRaft.Transport;
 namespace AkkaRaft.Server;
 
 /// <summary>Sends the protocol's messages to peers, and checks what arrives before the protocol sees it.</summary>
-internal sealed class PeerTransport(RaftSettings settings, ServerContext server, IPeerDirectory directory, ServerJournal journal)
+internal sealed class PeerTransport(
+    RaftSettings settings, ServerContext server, IPeerDirectory directory, ServerJournal journal, DataDirectory? data)
 {
     private readonly List<PeerMessage> _heldVotes = [];
     private Leadership? _lastHeard;
@@ -151,16 +153,11 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
 
     private bool PassesStartCheck(PeerMessage peerMessage, IActorRef sender)
     {
-        var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
+        var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start, peerMessage.History);
+        data?.Promises.SaveInBackground();
         if (reception.Proof is { } proof)
         {
-            server.Refuse(new RaftConfigurationException(
-                "akka-raft.journal-plugin-id",
-                $"'{settings.JournalPluginId}'",
-                $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"
-                + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that exist"
-                + " only on this server will be lost",
-                new OutdatedCopyException(proof)));
+            server.Refuse(RefusalOfOutdated(proof));
         }
 
         if (reception.Reply is { } reply)
@@ -175,6 +172,16 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
 
         return reception.IsInput;
     }
+
+    /// <summary>Bans the directory, because the peer with the proof may be down at the next start. A region's node bans its own.</summary>
+    private RaftConfigurationException RefusalOfOutdated(string proof) => data is not null
+        ? DirectoryBan.Impose(data, DirectoryBan.Outdated(proof))
+        : new RaftConfigurationException(
+            "akka-raft.journal-plugin-id",
+            $"'{settings.JournalPluginId}'",
+            $"{proof}. The journal is an outdated copy. Restore the latest one. If there is none, move this one aside and start the server"
+            + " with an empty journal: it gets its data from the other members. Writes that exist only on this server will be lost",
+            new OutdatedCopyException(proof));
 
     /// <summary>
     /// Holds a RequestVote or its reply until the sender has answered <c>StartCheck</c>, because neither message is resent. A vote can

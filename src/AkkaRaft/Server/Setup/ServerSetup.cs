@@ -23,6 +23,13 @@ internal sealed record ServerSetup(RaftSettings Settings)
 
     public DataDirectory? Data => Repair?.Data;
 
+    /// <summary>Says whether the journal has cut off a write. A replica has its node's.</summary>
+    public CutMark? Cut
+    {
+        get => field ?? Data?.Cut;
+        init;
+    }
+
     /// <summary>The id of the storage that the server shares. If it is null, the server draws an id for its own journal.</summary>
     public long? Incarnation { get; init; }
 
