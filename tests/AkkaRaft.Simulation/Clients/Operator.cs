@@ -6,8 +6,8 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Follows the advice of a server that has halted at a digest, or at a command about which a former leader cannot be asked. It does
-/// nothing for a halt that must end by itself.
+/// Follows the advice of a server that has halted at a digest, or at a command about which a former leader cannot be asked, or that
+/// waits for a lost voter. It does nothing for a halt that must end by itself.
 /// </summary>
 internal sealed class Operator(World world, SimulationRandom random)
 {
@@ -28,6 +28,11 @@ internal sealed class Operator(World world, SimulationRandom random)
             {
                 Help(server, halt);
             }
+            else if (WaitsForLostVoter(server))
+            {
+                world.Statistics.CutMarksDeleted++;
+                server.DeleteCutMark();
+            }
             else if (_gone is not null && server.Rule != world.LatestRule)
             {
                 server.BeginStop(restartAfter: Duration.Millisecond);
@@ -36,6 +41,12 @@ internal sealed class Operator(World world, SimulationRandom random)
 
         world.Schedule(world.Now + random.Exponential(300 * Duration.Millisecond), new SimulatedEvent(EventKind.OperatorTurn, 0));
     }
+
+    /// <summary>Whether a server has cut off a write that was only torn, and waits for a voter that will never be back with its data.</summary>
+    private bool WaitsForLostVoter(SimulatedServer server) => _gone is not null
+        && server is { IsOlder: false, Core: { HasCutWrite: true, Leader: null } core }
+        && core.AwaitedVoters.Select(id => world.Servers[world.IndexOf(id)])
+            .Any(voter => _gone.Contains(voter) || !voter.IsUp || voter.Core!.History != core.History);
 
     private void Help(SimulatedServer server, StateMachineHalted halt)
     {

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
@@ -49,6 +50,15 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     /// <summary>A bit has flipped. The damaged file may have been deleted since, but the journal may still refer to it.</summary>
     public bool WasDamaged { get; private set; }
 
+    /// <summary>Whether a recovery has cut a write off, and the server has not made up for that yet.</summary>
+    public bool HasCutMark { get; set; }
+
+    /// <summary>What the server's peers have promised, as of some earlier time.</summary>
+    public IReadOnlyList<PromiseRecord> Promises { get; set; } = [];
+
+    /// <summary>The last record that was durable, if a server has written it.</summary>
+    public JournalRecord? LastWrite => _syncedRecords > 1 && _file[_syncedRecords - 1] is { Sequence: > 0 } last ? last : null;
+
     public bool IsDamaged => _file.Exists(record => record.IsCorrupt) || _snapshots.Exists(file => !file.IsWhole);
 
     /// <summary>Writes a journal before the server's first start.</summary>
@@ -67,6 +77,19 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         copy._snapshots.AddRange(_snapshots);
         copy._syncedRecords = _syncedRecords;
         copy.WasDamaged = WasDamaged;
+        copy.HasCutMark = HasCutMark;
+        copy.Promises = Promises;
+        return copy;
+    }
+
+    /// <summary>A copy whose <see cref="LastWrite"/> is damaged. After a power cut, nothing tells that from a torn write.</summary>
+    public SimulatedDisk CopyWithDamagedEnd()
+    {
+        var copy = Copy();
+        copy._syncedRecords--;
+        copy._file.RemoveAt(copy._syncedRecords);
+        copy.TearNext();
+        copy.WasDamaged = true;
         return copy;
     }
 
@@ -147,6 +170,11 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     /// <summary>Leaves a torn record, as from a write that was in progress when the process died.</summary>
     public void TearNext()
     {
+        if (_file is [.., { IsTorn: true }])
+        {
+            return;
+        }
+
         var torn = new JournalRecord(0, [new TermAndVote(Term.Zero, null)]);
         torn.Tear(random);
         _file.Add(torn);
@@ -178,6 +206,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         if (isTorn)
         {
             _file.RemoveAt(_file.Count - 1);
+            HasCutMark = true;
         }
 
         records = _file;

@@ -51,6 +51,7 @@ internal sealed partial class SimulatedServer
         (Disk, HasDiskSince) = (disk, _world.Now);
         (DurableTerm, DurableVote, _historyOnDisk) = (Term.Zero, null, 0);
         (IsOlder, KnowsThatItIsOlder, StopsBeforeItVotes) = (false, false, false);
+        ColdStartAfter = null;
         Absent = [];
         _mark = default;
         _syncedMark = default;

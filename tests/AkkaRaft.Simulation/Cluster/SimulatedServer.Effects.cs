@@ -38,6 +38,10 @@ internal sealed partial class SimulatedServer
                 LatestFormat = envelope.LatestFormat,
             });
         }
+        else
+        {
+            StepAnswers();
+        }
     }
 
     private void OnTimer(long number)
@@ -273,7 +277,8 @@ internal sealed partial class SimulatedServer
     private void Write(Persist persist)
     {
         if (StopsBeforeItVotes && persist.Events.OfType<TermAndVote>().Any(
-            vote => vote.VotedFor is { } candidate && (vote.CurrentTerm, candidate) != (DurableTerm, DurableVote)))
+            vote => vote.VotedFor is { } candidate && (vote.CurrentTerm, candidate) != (DurableTerm, DurableVote))
+            && !IsInColdStart())
         {
             Stop("it is about to vote, and no server that has answered remembers what it promised", restartAfter: -1);
             return;

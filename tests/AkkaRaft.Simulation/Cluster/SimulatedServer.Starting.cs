@@ -1,4 +1,3 @@
-using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Messages;
 
@@ -24,47 +23,86 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether it has received proof of the rollback, and is down permanently.</summary>
     public bool KnowsThatItIsOlder { get; private set; }
 
-    private IEnumerable<ServerId> OtherVoters =>
-        Core!.Configuration.Voters.Union(Core.Configuration.OutgoingVoters).Where(voter => voter != Id);
+    /// <summary>How many leaders had been elected when all servers stopped, and its disk was rolled back. Otherwise null.</summary>
+    public long? ColdStartAfter { get; set; }
 
     /// <summary>Restarts the process from an earlier copy of its disk.</summary>
-    public void StartFrom(SimulatedDisk copy)
+    public void StartFrom(SimulatedDisk copy, long restartAfter = 0)
     {
-        Replace(copy, "its disk goes back to an earlier state", restartAfter: 0);
+        Replace(copy, "its disk goes back to an earlier state", restartAfter);
         IsOlder = true;
     }
+
+    /// <summary>Follows the advice of a server that waits for voters whose data is lost.</summary>
+    public void DeleteCutMark()
+    {
+        Stop("an operator deletes the mark of its cut write", restartAfter: 0);
+        Disk.HasCutMark = false;
+    }
+
+    /// <summary>
+    /// Whether the protocol itself must keep this rolled-back server from doing harm. It can only if the members have not changed, and if
+    /// the others still have the data.
+    /// </summary>
+    private bool IsInColdStart() => ColdStartAfter == _world.Statistics.LeadersElected
+        && LocalTime - LocalStartTime < Options.ColdStartWait && !IsWithoutWitnesses();
+
+    private bool IsWithoutWitnesses() => !_world.Prospects.MayLose(this)
+        || _world.Prospects.ConfigurationsInForce().Exists(each => !each.Equals(Log.Configuration));
 
     private void AskForPromises(Promise onDisk, bool isNew)
     {
         // Any new number would do. The wall clock's steps show that nothing depends on the order of these numbers.
         var start = WallClock.Ticks == LatestStart ? LatestStart + 1 : WallClock.Ticks;
-        _startCheck = new StartCheck(Id, start, onDisk, isNew);
-        if (_startCheck.IsAnsweredBy(OtherVoters))
+        _startCheck = new StartCheck(Id, start, onDisk, isNew) { Promises = new PeerPromises(Disk.Promises), Protocol = Core };
+        if (_startCheck.IsAnsweredBy(Core!.OtherVoters))
         {
             TakePart();
             return;
         }
 
         IsAsking = true;
-        Ask(Options.ElectionTimeoutMin);
+        Announce(_startCheck.AnnouncementsTo(Core.OtherVoters));
+        AskAgainAfter(Options.ElectionTimeoutMin);
     }
 
-    private void Ask(TimeSpan timeout)
+    private void Announce(IEnumerable<StartAnnounced> announcements)
     {
-        foreach (var announcement in _startCheck!.AnnouncementsTo(OtherVoters).ToList())
+        foreach (var announcement in announcements.ToList())
         {
             SendOutsideTheProtocol(announcement);
         }
-
-        _world.Schedule(_world.Now + Clock.RealTime(timeout), new SimulatedEvent(EventKind.StartCheckTimeout, Index, Life));
     }
+
+    private void AskAgainAfter(TimeSpan timeout) =>
+        _world.Schedule(_world.Now + Clock.RealTime(timeout), new SimulatedEvent(EventKind.StartCheckTimeout, Index, Life));
 
     private void AskAgain()
     {
-        if (Process == ProcessState.Running && !_startCheck!.IsAnsweredBy(OtherVoters))
+        if (Process == ProcessState.Running && _startCheck!.NeedsTimer(Core!.OtherVoters))
         {
-            Ask(Options.ElectionTimeoutMax);
+            Announce(_startCheck.RepeatedAnnouncementsTo(Core.OtherVoters));
+            AskAgainAfter(Options.ElectionTimeoutMax);
         }
+    }
+
+    private void StepAnswers()
+    {
+        foreach (var answered in _startCheck!.TakeAnswers(LocalTime).Where(_ => Process == ProcessState.Running))
+        {
+            Step(answered);
+        }
+    }
+
+    /// <summary>The promises are written late, and never synced. So the disk may have none of this run.</summary>
+    private void UpdateDirectory(bool powerLost)
+    {
+        if (_startCheck is not null && _random.Chance(powerLost ? 0.3 : 0.9))
+        {
+            Disk.Promises = _startCheck.Promises.TakeRecords();
+        }
+
+        Disk.HasCutMark &= IsAsking || Core is not { HasCutWrite: false };
     }
 
     /// <summary>The protocol has not started yet: requests are queued, and other messages are dropped.</summary>
@@ -84,7 +122,7 @@ internal sealed partial class SimulatedServer
                 break;
         }
 
-        if (IsAsking && Process == ProcessState.Running && _startCheck!.IsAnsweredBy(OtherVoters))
+        if (IsAsking && Process == ProcessState.Running && _startCheck!.IsAnsweredBy(Core!.OtherVoters))
         {
             TakePart();
         }
@@ -97,7 +135,7 @@ internal sealed partial class SimulatedServer
 
     private bool PassesStartCheck(Envelope envelope)
     {
-        var reception = _startCheck!.Receive(envelope.Message, envelope.Incarnation, envelope.Start);
+        var reception = _startCheck!.Receive(envelope.Message, envelope.Incarnation, envelope.Start, envelope.History);
         if (reception.Proof is { } proof)
         {
             History.Invariants.Innocents.OnProvedOlder(this, proof);

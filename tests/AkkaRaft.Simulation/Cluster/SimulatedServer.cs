@@ -171,7 +171,8 @@ internal sealed partial class SimulatedServer
     private void TakePart()
     {
         IsAsking = false;
-        Step(new Started(LocalTime));
+        Step(new Started(LocalTime) { IsRestart = !DurableLog.Configuration.Voters.IsEmpty, HasCutWrite = Disk.HasCutMark });
+        StepAnswers();
         if (Absent.Count > 0 && Core is { History: 0 })
         {
             Step(new FormCluster(LocalTime, Absent));
@@ -216,6 +217,7 @@ internal sealed partial class SimulatedServer
             _world.Network.EndConnectionsOf(Index);
         }
 
+        UpdateDirectory(powerLost);
         Process = ProcessState.Stopped;
         _core = null;
         IsAsking = false;

@@ -28,7 +28,7 @@ internal sealed class Run
     {
         _settings = settings;
         _random = new SimulationRandom(settings.Seed);
-        var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime, settings.Favored);
+        var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime, FavoredBy(settings));
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
         var acts = ActsOf(settings);
         var mayGrow = settings is { Servers: null, Mutation: CoreMutation.None } && acts != CodeChanges.RollingUpgrade;
@@ -168,6 +168,14 @@ internal sealed class Run
 
         bool IsSet(int bit) => (differing >> bit & 1) != 0;
     }
+
+    /// <summary>A rollback does harm only if a server has missed the lost entries.</summary>
+    private static IReadOnlyList<FaultKind> FavoredBy(RunSettings settings) => settings.Mutation switch
+    {
+        CoreMutation.VoteAtColdStart => [FaultKind.OlderDiskAtColdStart, FaultKind.Isolate],
+        CoreMutation.VoteAfterCut => [FaultKind.DamagedLastWrite, FaultKind.Isolate],
+        _ => settings.Favored,
+    };
 
     /// <summary>These mutations cannot be found without leases, so their runs enable them.</summary>
     private static bool IsOfLeases(CoreMutation mutation) =>

@@ -20,6 +20,9 @@ internal sealed class Statistics
     public long ConfigurationsCommitted;
     public long Transfers;
     public long Wipes;
+    public long OlderDisksAtColdStart;
+    public long DamagedLastWrites;
+    public long CutMarksDeleted;
     public long Restorations;
     public long SecondClusters;
     public long ClientMoves;
@@ -76,6 +79,9 @@ internal sealed class Statistics
         ConfigurationsCommitted += other.ConfigurationsCommitted;
         Transfers += other.Transfers;
         Wipes += other.Wipes;
+        OlderDisksAtColdStart += other.OlderDisksAtColdStart;
+        DamagedLastWrites += other.DamagedLastWrites;
+        CutMarksDeleted += other.CutMarksDeleted;
         Restorations += other.Restorations;
         SecondClusters += other.SecondClusters;
         ClientMoves += other.ClientMoves;
@@ -119,6 +125,7 @@ internal sealed class Statistics
         + $"{ConfigurationsCommitted} configurations; "
         + $"{LeadersElected} leaders, {Transfers} transfers; {Sessions} sessions, {Retries} retries; "
         + $"{Wipes} disks lost, {Restorations} clusters restored, {SecondClusters} formed by mistake, {ClientMoves} moves of clients; "
+        + $"{OlderDisksAtColdStart} older disks at a cold start, {DamagedLastWrites} last writes damaged, {CutMarksDeleted} cuts accepted; "
         + $"{Skips} skips, {Activations} activations; "
         + $"{TimersFired} timers fired, {TimersCanceled} canceled or replaced, {TimersSkipped} failed, {PeriodsMissed} missed a period; "
         + $"{ClockJumps} jumps of clocks, {StampedAheadOfClock} commands under a clock that was behind; "

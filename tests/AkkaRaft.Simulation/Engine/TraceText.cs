@@ -35,6 +35,7 @@ internal static class TraceText
         ApplyThrew failed => $"has failed at {failed.Failure.Index}",
         RebuildRequested wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
         ReportReceived received => $"{received.Report.From} reports {Of(received.Report)}",
+        StartAnswered answered => $"{answered.Answer.From} answers {Of(answered.Answer)}",
         SnapshotRequested => "is asked for a snapshot",
         _ => input.ToString(),
     };
@@ -92,7 +93,8 @@ internal static class TraceText
         ReadIndexReply reply => $"ReadIndexReply t{reply.Term} context {reply.ReadContext} index {reply.ReadIndex}",
         StartAnnounced start => $"StartAnnounced t{start.Term} round {start.Round}",
         StartAcknowledged reply => $"StartAcknowledged t{reply.Term} {reply.Start} round {reply.Round} "
-            + $"promised {reply.Promised.Term}:{reply.Promised.Index}",
+            + $"promised {reply.Promised.Term}:{reply.Promised.Index}, now t{reply.CurrentTerm} last {reply.LastLogTerm}:{reply.LastLogIndex}"
+            + (reply.IsCold ? " cold" : ""),
         JoinRequest request =>
             $"Join? members {string.Join(" ", request.Members)} without {string.Join(" ", request.Absent)} "
             + $"founder {request.FounderIncarnation} last {request.LastLogIndex}",

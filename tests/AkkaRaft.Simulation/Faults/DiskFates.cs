@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
@@ -29,6 +30,13 @@ internal sealed class DiskFates(World world)
             case FaultKind.OlderDisk when target is { IsIntact: true, CanJoin: true }:
                 var older = target.Disk.Copy();
                 return () => PutBack(older, target, random);
+            case FaultKind.OlderDiskAtColdStart when HasData(target):
+                var earlier = target.Disk.Copy();
+                return () => PutBackAtColdStart(earlier, target, random);
+            case FaultKind.DamagedLastWrite when HasData(target) && world.Prospects.MayLose(target) && target.Disk.LastWrite is { } last:
+                // A leader that this server has helped to depose would have stepped down long before a real machine is back.
+                DamageLastWrite(target, everywhere: last.Events.OfType<TermAndVote>().Any() || random.Chance(0.7), random);
+                return null;
             case FaultKind.Restore when HasData(target):
                 var backup = Backup.Of(target);
                 return () => Restore(backup, target, random);
@@ -124,6 +132,46 @@ internal sealed class DiskFates(World world)
             target.StopsBeforeItVotes = true;
         }
     }
+
+    /// <summary>Rolls a disk back while all servers are down. No server that still runs can then remember more.</summary>
+    private void PutBackAtColdStart(SimulatedDisk older, SimulatedServer target, SimulationRandom random)
+    {
+        if (IsOver || !target.IsIntact || target.Disk.Incarnation != older.Incarnation || !world.Prospects.MayLose(target))
+        {
+            return;
+        }
+
+        world.Statistics.OlderDisksAtColdStart++;
+        StopAll(powerLost: random.Chance(0.5), spread: target.Options.ColdStartWait.Ticks / 2, random);
+        target.StartFrom(older, UntilLinksAreEmpty());
+        target.StopsBeforeItVotes = true;
+        target.ColdStartAfter = world.Statistics.LeadersElected;
+    }
+
+    /// <summary>The server knows that it has cut a write off, so it must do no harm however late the others come.</summary>
+    private void DamageLastWrite(SimulatedServer target, bool everywhere, SimulationRandom random)
+    {
+        world.Statistics.DamagedLastWrites++;
+        var damaged = target.Disk.CopyWithDamagedEnd();
+        if (everywhere)
+        {
+            StopAll(powerLost: true, spread: 2 * target.Options.ColdStartWait.Ticks, random);
+        }
+
+        target.StartFrom(damaged, UntilLinksAreEmpty());
+    }
+
+    private void StopAll(bool powerLost, long spread, SimulationRandom random)
+    {
+        foreach (var server in world.Running)
+        {
+            var isLate = random.Chance(0.4);
+            server.Stop("all servers stop", UntilLinksAreEmpty() + (isLate ? random.Between(0, spread) : 0), powerLost);
+        }
+    }
+
+    /// <summary>A connection does not outlast the machine at its end.</summary>
+    private long UntilLinksAreEmpty() => Math.Max(0, world.Network.Links.Max(link => link.LastArrival) - world.Now) + Duration.Millisecond;
 
     /// <summary>
     /// A backup is restored: after a disaster that took all disks, or by mistake on one member while the others have their data.

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Sharding.Placement;
 
@@ -21,12 +22,35 @@ internal sealed class NodeDisk(NodeId id)
         return Replicas[(group, number)];
     }
 
-    public bool IsCopy { get; private init; }
+    /// <summary>Whether it has lost writes that were durable.</summary>
+    public bool IsCopy { get; private set; }
+
+    /// <inheritdoc cref="SimulatedDisk.HasCutMark" />
+    public bool HasCutMark { get; set; }
+
+    /// <inheritdoc cref="SimulatedDisk.Promises" />
+    public IReadOnlyList<PromiseRecord> Promises { get; set; } = [];
+
+    /// <summary>The journal that the last write went to, and its length before that. Null if another kind of write has followed.</summary>
+    public (ReplicaData Data, int Length)? LastWrite { get; set; }
+
+    /// <summary>Damages the <see cref="LastWrite"/>, which the next start then takes for a torn one.</summary>
+    public void CutLastWrite()
+    {
+        var (data, length) = LastWrite!.Value;
+        data.Journal.RemoveRange(length, data.Journal.Count - length);
+        Written--;
+        LastWrite = null;
+        HasCutMark = true;
+        IsCopy = true;
+    }
 
     public NodeDisk Copy() => new(id)
     {
         Map = Map,
         Written = Written,
+        HasCutMark = HasCutMark,
+        Promises = Promises,
         Replicas = Replicas.ToDictionary(pair => pair.Key, pair => pair.Value.Copy()),
         IsCopy = true,
     };

@@ -63,8 +63,26 @@ internal sealed class PlacementFaults(GroupWorld world)
             () => LoseDisk(node),
             () => ReturnWithOldCopy(node),
             () => DamageReplica(node),
+            () => ColdStartWithOldCopy(node),
+            () => DamageLastWrite(node),
+            () => Do("tear a write", node, () => TearWrite(node)),
         ];
         Random.Pick(faults)();
+    }
+
+    /// <summary>Follows the advice of each node that has cut off a torn write, and waits for a replica that will never be back.</summary>
+    public void AcceptCuts()
+    {
+        foreach (var node in world.Nodes.Where(node => node.Replicas.Values.Any(WaitsForLostVoter)))
+        {
+            Do("accept a cut", node, () => node.Crash(closesConnections: true));
+            node.Disk.HasCutMark = false;
+            node.Start();
+        }
+
+        bool WaitsForLostVoter(SimulatedReplica replica) => replica.Server is { HasCutWrite: true, Leader: null } server
+            && server.AwaitedVoters.Any(voter => !world.Nodes.Exists(node => !node.StarvesReplicas
+                && node.Replicas.GetValueOrDefault(replica.Local.Group)?.Server is { History: not 0 } other && other.Id == voter));
     }
 
     public void Heal()
@@ -186,6 +204,63 @@ internal sealed class PlacementFaults(GroupWorld world)
             Do("return with an old copy", node, () => Restart(node, copy));
             world.Run(seconds: 1);
             world.Require(!node.IsRunning, "OldCopiesStop", $"{copy.Id} runs from an old copy of its disk");
+            Restart(node, world.NewDisk());
+        }
+    }
+
+    /// <summary>A leader runs on while one node is away. Then all stop, and the only other node with its entries goes back.</summary>
+    private void ColdStartWithOldCopy(SimulatedNode node)
+    {
+        var copy = node.Disk.Copy();
+        if (copy.Map is not null && RunWithoutOne(node))
+        {
+            Do("cold start with an old copy", node, () => RestartAll(node, () => node.Disk = copy, lateBy: 1.5));
+        }
+    }
+
+    /// <summary>The node knows that it has cut off a write, so it must do no harm however late the others come.</summary>
+    private void DamageLastWrite(SimulatedNode node)
+    {
+        if (RunWithoutOne(node) && node.Disk.LastWrite is not null)
+        {
+            Do("damage the last write", node, () => RestartAll(node, node.Disk.CutLastWrite, lateBy: 5));
+        }
+    }
+
+    private static void TearWrite(SimulatedNode node)
+    {
+        node.Crash(closesConnections: false);
+        node.Disk.HasCutMark = true;
+    }
+
+    /// <summary>Lets the groups commit without another node, and returns whether the given one may then lose its data.</summary>
+    private bool RunWithoutOne(SimulatedNode node)
+    {
+        if (!MayLose(node.Disk))
+        {
+            return false;
+        }
+
+        var version = Map.Version;
+        Random.Pick(world.Nodes.FindAll(other => other != node)).Crash(closesConnections: true);
+        RunWithLoad(seconds: 1);
+        return node.IsRunning && Map.Version == version && MayLose(node.Disk);
+    }
+
+    /// <summary>All nodes lose power, and start again, some of them late. The node gets an empty disk if the others stop it.</summary>
+    private void RestartAll(SimulatedNode node, Action changeDisk, double lateBy)
+    {
+        world.Nodes.ForEach(each => each.Crash(closesConnections: false));
+        HealNetwork();
+        changeDisk();
+        world.Run(seconds: 0.1);
+        var late = world.Nodes.FindAll(each => each != node && Random.Chance(0.5));
+        world.Nodes.Except(late).ToList().ForEach(each => each.Start());
+        RunWithLoad(lateBy);
+        late.ForEach(each => each.Start());
+        world.Run(seconds: 3);
+        if (!node.IsRunning)
+        {
             Restart(node, world.NewDisk());
         }
     }

@@ -79,6 +79,7 @@ internal sealed class PlacementRun
             }
 
             _world.Run(seconds: 1);
+            _faults.AcceptCuts();
             why = WhyNotAtRest();
         }
 

@@ -37,4 +37,10 @@ public enum RegionMutation
 
     /// <summary>A leader takes its group's generation from its own placement, without committing it.</summary>
     SkipsGeneration,
+
+    /// <summary>After a cold start, replicas vote without waiting for the other voters.</summary>
+    VotesAtColdStart,
+
+    /// <summary>A node does not tell its replicas that its journal has cut off a write.</summary>
+    ForgetsCut,
 }

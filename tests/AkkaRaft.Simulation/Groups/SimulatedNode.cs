@@ -43,6 +43,9 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
 
     public bool IsRunning { get; private set; }
 
+    /// <summary>Whether it has started with a placement that an earlier run had saved.</summary>
+    public bool HasRestarted { get; private set; }
+
     public TimeSpan StartedAt { get; private set; }
 
     public NodeCore Core { get; private set; } = null!;
@@ -55,6 +58,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
     {
         IsRunning = true;
         StartedAt = world.Now;
+        HasRestarted = _life > 0 && Disk.Map is not null;
         _life++;
         _unreadReports = 0;
         _pausedUntil = TimeSpan.Zero;
@@ -74,6 +78,12 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
     /// <param name="closesConnections">True for a killed process, and false for a power cut.</param>
     public void Crash(bool closesConnections)
     {
+        // The promises are written late, and never synced.
+        if (IsRunning && world.Random.Chance(closesConnections ? 0.9 : 0.3))
+        {
+            Disk.Promises = Peers.Promises.TakeRecords();
+        }
+
         IsRunning = false;
         Replicas.Clear();
         var id = Disk.Id;
@@ -172,14 +182,19 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         var inputs = Peers.OnHeartbeat(from, to, heartbeat);
         if (Peers.StartCheck.Proof is { } proof)
         {
-            world.Note($"{Disk.Id} stops: {proof}");
-            world.Require(Disk.IsCopy, nameof(InnocentServersRun), $"{Disk.Id} stops, and its disk never went back: {proof}");
-            Crash(closesConnections: true);
+            StopAsOutdated(proof);
             return;
         }
 
         UpdateLinks();
         Core.OnHeartbeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from.Id));
+    }
+
+    public void StopAsOutdated(string proof)
+    {
+        world.Note($"{Disk.Id} stops: {proof}");
+        world.Require(Disk.IsCopy, nameof(InnocentServersRun), $"{Disk.Id} stops, and its disk never went back: {proof}");
+        Crash(closesConnections: true);
     }
 
     private void Tick()
@@ -189,6 +204,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         Peers.OnTick();
         UpdateLinks();
         Core.OnTick();
+        Disk.HasCutMark = Disk.HasCutMark && !Core.HasMadeUpForCut;
         foreach (var replica in Replicas.Values.Where(replica => _unreadReports == 0 && replica.Local.IsCaughtUpVoter))
         {
             world.Ledger.OnClaimsToBeCaughtUp(replica.Local, replica.Server!.CommitIndex);
@@ -310,6 +326,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         var data = Disk.DataOf(replica.Group, replica.Id.Number);
         data.Journal.AddRange(SeedRecords.For(data.Replay(), replica.Id.Name, MemberSteps.IncarnationOf(Disk.Id), replica.History));
         Disk.Written++;
+        Disk.LastWrite = null;
         Core.OnReleased(replica);
     }
 

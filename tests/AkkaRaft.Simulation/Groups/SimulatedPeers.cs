@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Links;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
@@ -10,8 +11,11 @@ namespace AkkaRaft.Simulation;
 internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : KnownNodes(owner.Disk.Id, GroupWorld.Protocol)
 {
     private readonly Dictionary<NodeId, Peer> _peers = [];
+    private readonly long _writtenAtStart = owner.Disk.Written;
 
-    public NodeStartCheck StartCheck { get; } = new(world.Random.NextULong() | 1, owner.Disk.Written);
+    public PeerPromises Promises { get; } = new(owner.Disk.Promises);
+
+    public NodeStartCheck StartCheck => field ??= new(world.Random.NextULong() | 1, _writtenAtStart, Promises);
 
     public override TimeSpan Now => world.Now;
 

@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
@@ -22,6 +23,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private readonly Dictionary<IRequest, Action<MapMessage?>> _calls = [];
     private GroupState _state = null!;
     private RaftServer? _server;
+    private StartCheck _startCheck = null!;
     private GroupReporter _reporter = null!;
     private IReadOnlyList<ServerProblem> _problems = [];
     private (UnhealthyReasons Reasons, bool LacksVersion) _described;
@@ -67,14 +69,19 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         _reporter = new GroupReporter();
         _lacksVersion = false;
         _awaitsTurn = false;
+        var onDisk = new Promise(stored.CurrentTerm, stored.LastIndex);
+        var isRestart = (!stored.IsEmpty || node.HasRestarted) && world.Mutation != RegionMutation.VotesAtColdStart;
         _server = new RaftServer(local.Id.Name, [], stored, options, world.Random.NextULong(), Incarnation, stateMachine: profile);
-        Step(new Started(world.Now));
+        _startCheck = new StartCheck(local.Id.Name, (long)(world.Random.NextULong() | 1), onDisk, isNew: false) { Protocol = Server };
+        var hasCutWrite = node.Disk.HasCutMark && world.Mutation != RegionMutation.ForgetsCut;
+        Step(new Started(world.Now) { IsRestart = isRestart, HasCutWrite = hasCutWrite });
         if (local.Initial is { } initial)
         {
             Step(new Bootstrap(world.Now, initial));
         }
 
         TakeNews();
+        AskAgainLater(_server.View);
     }
 
     /// <summary>The server fails. Its supervisor may start it again.</summary>
@@ -134,6 +141,11 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         if (local.MaxFormat > Server?.MaxFormat)
         {
             Step(new FormatAllowed(world.Now, local.MaxFormat));
+        }
+
+        if (Server is { } server)
+        {
+            SendAll(server, _startCheck.AnnouncementsTo(server.OtherVoters));
         }
     }
 
@@ -235,6 +247,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     private void Write(Persist persist)
     {
+        node.Disk.LastWrite = (_data, _data.Journal.Count);
         _data.Journal.AddRange(persist.Events);
         node.Disk.Written++;
         Step(new Persisted(world.Now, persist.Sequence));
@@ -242,10 +255,59 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     private void Send(ProtocolView server, RaftMessage message)
     {
-        var history = server.History;
-        var format = node.LatestFormat;
-        Send(message.To, replica => replica.Step(
-            new MessageReceived(world.Now, message) { History = history, Incarnation = Incarnation, LatestFormat = format }));
+        var sent = new MessageReceived(world.Now, message)
+        {
+            History = server.History,
+            Incarnation = Incarnation,
+            LatestFormat = node.LatestFormat,
+        };
+        var start = _startCheck.Start;
+        Send(message.To, replica => replica.Receive(sent with { Now = world.Now }, start));
+    }
+
+    private void SendAll(ProtocolView server, IEnumerable<RaftMessage> messages) =>
+        messages.ToList().ForEach(message => Send(server, message));
+
+    private void Receive(MessageReceived received, long senderStart)
+    {
+        if (Server is not { } server || received.Message.To != server.Id)
+        {
+            return;
+        }
+
+        var reception = _startCheck.Receive(received.Message, received.Incarnation, senderStart, received.History);
+        if (reception.Proof is { } proof)
+        {
+            node.StopAsOutdated(proof);
+            return;
+        }
+
+        if (reception.Reply is { } reply)
+        {
+            Send(server, reply);
+        }
+
+        if (received.Message is StartAnnounced { From: var started })
+        {
+            SendAll(server, _startCheck.AnnouncementsTo([started]));
+        }
+
+        foreach (var input in reception.IsInput ? [received] : _startCheck.TakeAnswers(world.Now))
+        {
+            Step(input);
+        }
+    }
+
+    private void AskAgainLater(ProtocolView server)
+    {
+        if (_startCheck.NeedsTimer(server.OtherVoters))
+        {
+            Later(server, server.Options.ElectionTimeoutMax, () =>
+            {
+                SendAll(server, _startCheck.RepeatedAnnouncementsTo(server.OtherVoters));
+                AskAgainLater(server);
+            });
+        }
     }
 
     private void Send(ServerId member, Action<SimulatedReplica> arrive)

@@ -120,6 +120,12 @@ internal enum CoreMutation
     /// <summary>The start check holds the promises of a server's present run against the disk that it has started from.</summary>
     HoldOwnRunAgainstDisk,
 
+    /// <summary>After a cold start, a server votes without waiting for the other voters.</summary>
+    VoteAtColdStart,
+
+    /// <summary>A server that has cut a write off its journal waits no longer than any other.</summary>
+    VoteAfterCut,
+
     /// <summary>A leader activates a new version without waiting for silent members.</summary>
     ActivateWithoutAll,
 

@@ -30,6 +30,9 @@ internal static class MutationCases
         LeaseWithoutBound or DoubtLeaderDespiteLease or UnhealthyFollowerTakesOver or HandOverToEquallySlow => null,
         HandOverAfterOneCall or DiscardLateVotes or HoldOwnRunAgainstDisk => null,
 
+        // No case rolls a disk back.
+        VoteAtColdStart or VoteAfterCut => null,
+
         // No case has replicated timers, new rules on some servers, or an operator who repeats a skip.
         TimeGoesBack or FireTimerEarly or PeriodicTimerCatchesUp or SnapshotWithoutTimers => null,
         ActivateWithoutAll or StopAtRepeatedDecision => null,

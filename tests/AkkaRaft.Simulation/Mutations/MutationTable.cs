@@ -86,7 +86,9 @@ internal static class MutationTable
         ],
 
         CoreMutation.HoldOwnRunAgainstDisk =>
-            [new("Identity/StartCheck.cs", "run == _runOfHighest ? _highestOfOthers : _highest", "_highest")],
+            [new("Identity/PeerPromises.cs", "run == record.Run ? record.OfOtherRuns : record.Highest", "record.Highest")],
+        CoreMutation.VoteAtColdStart => [new("Identity/RestartGuard.cs", "HasCutWrite || state.Now < _coldUntil", "HasCutWrite")],
+        CoreMutation.VoteAfterCut => [new("Identity/RestartGuard.cs", "HasCutWrite = started.HasCutWrite;", "")],
 
         // Health
         CoreMutation.HandOverAfterOneCall => [new("Leader/LeadershipTransfers.cs", "backlog.IsExplainedByOneCall || ", "")],

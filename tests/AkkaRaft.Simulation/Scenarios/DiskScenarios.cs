@@ -15,6 +15,9 @@ internal static class DiskScenarios
         new("slow-journal-costs-one-election", SlowJournalCostsOneElection),
         new("single-node-loses-nothing", SingleNodeLosesNothing),
         new("older-copy-of-a-disk-takes-no-part", OlderCopyOfADiskTakesNoPart),
+        new("older-disk-loses-at-a-cold-start", OlderDiskLosesAtAColdStart),
+        new("damaged-last-write-waits-for-the-other-copy", DamagedLastWriteWaitsForTheOtherCopy),
+        new("torn-writes-everywhere-need-no-operator", TornWritesEverywhereNeedNoOperator),
     ];
 
     /// <summary>
@@ -61,6 +64,86 @@ internal static class DiskScenarios
             stage.Await(() => member.KnowsThatItIsOlder, 10 * Duration.Second, $"the older copy is found, in round {round}");
             var served = stage.World.Statistics.Operations;
             stage.Await(() => stage.World.Statistics.Operations > served + 5, 10 * Duration.Second, "the others serve on");
+            stage.End();
+        }
+    }
+
+    /// <summary>The disk that goes back is the leader's or a follower's, and the witness has kept its evidence or has lost it.</summary>
+    private static void OlderDiskLosesAtAColdStart(Script script)
+    {
+        for (var round = 0; round < 4; round++)
+        {
+            var stage = script.Stage(3, salt: (ulong)round);
+            var leader = stage.StartWithLeader();
+            var (follower, away) = (stage.Others(leader).First(), stage.Others(leader).Last());
+            var (older, witness) = round % 2 == 0 ? (leader, follower) : (follower, leader);
+            var copy = older.Disk.Copy();
+            WriteWithoutAndLosePower(stage, leader, away);
+            witness.Disk.Promises = round < 2 ? witness.Disk.Promises : [];
+
+            older.StartFrom(copy);
+            away.RestartAfter(0);
+            witness.RestartAfter(witness.Options.ColdStartWait.Ticks / 2);
+
+            stage.Check(stage.AwaitLeader() == witness, "the server with the write leads");
+            stage.Check(older.KnowsThatItIsOlder || witness.Disk.Promises.Count == 0, "the evidence has outlasted the restart");
+            stage.AwaitCommonLeader();
+            stage.End();
+        }
+    }
+
+    private static void DamagedLastWriteWaitsForTheOtherCopy(Script script)
+    {
+        var stage = script.Stage(3);
+        var leader = stage.StartWithLeader();
+        var (damaged, away) = (stage.Others(leader).First(), stage.Others(leader).Last());
+        WriteWithoutAndLosePower(stage, leader, away);
+        leader.Disk.Promises = [];
+
+        damaged.StartFrom(damaged.Disk.CopyWithDamagedEnd());
+        away.RestartAfter(0);
+        stage.RunFor(Duration.Second);
+        damaged.Stop("it restarts, and finds no broken write any longer", restartAfter: 0);
+        stage.RunFor(60 * Duration.Second);
+        stage.Check(stage.LeadersElected == 1, "nobody is elected without the write");
+
+        leader.RestartAfter(0);
+        stage.Check(stage.AwaitCommonLeader() == leader, "the server with the write leads");
+        stage.Await(() => !damaged.Core!.HasCutWrite, Duration.Second, "the leader makes up for the cut");
+        stage.End();
+    }
+
+    private static void WriteWithoutAndLosePower(Stage stage, SimulatedServer leader, SimulatedServer away)
+    {
+        away.Stop("it is down", restartAfter: -1);
+        stage.Write(leader, "x", "100");
+        stage.RunFor(stage.ElectionTimeout);
+        foreach (var server in stage.Others(away))
+        {
+            server.Stop("its power is lost", restartAfter: -1, powerLost: true);
+        }
+    }
+
+    private static void TornWritesEverywhereNeedNoOperator(Script script)
+    {
+        foreach (var servers in new[] { 1, 3, 5 })
+        {
+            var stage = script.Stage(servers, salt: (ulong)servers);
+            stage.StartWithLeader();
+            stage.StartClients();
+            for (var round = 0; round < 10; round++)
+            {
+                stage.RunFor(300 * Duration.Millisecond);
+                foreach (var server in stage.Servers)
+                {
+                    server.Stop("its power is lost", restartAfter: 0, powerLost: true);
+                    server.Disk.TearNext();
+                }
+
+                var served = stage.World.Ledger.LastIndex;
+                stage.Await(() => stage.World.Ledger.LastIndex > served + 1, 2 * Duration.Second, "the cluster commits again");
+            }
+
             stage.End();
         }
     }

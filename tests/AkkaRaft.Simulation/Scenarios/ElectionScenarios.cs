@@ -40,7 +40,11 @@ internal static class ElectionScenarios
                 grants.Add(message.To);
             }
 
-            return message is RequestVote && message.From != stage.Servers[0].Id;
+            // Nobody waits for n3, which takes no other part.
+            var isOfThird = message.From == stage.Servers[2].Id || message.To == stage.Servers[2].Id;
+            return isOfThird
+                ? message is not (StartAnnounced or StartAcknowledged)
+                : message is RequestVote && message.From != stage.Servers[0].Id;
         };
         stage.Servers[1].DownTimeAfterCrash = 20 * Duration.Millisecond;
         stage.World.CrashesBefore = (server, effect) =>
@@ -48,8 +52,6 @@ internal static class ElectionScenarios
         // The others are slow to campaign.
         stage.Servers[1].Clock.SetRate(0, 0.2);
         stage.Servers[2].Clock.SetRate(0, 0.2);
-        stage.World.Network.CutBothWays(0, 2, 1);
-        stage.World.Network.CutBothWays(1, 2, 1);
         stage.Start();
         stage.Await(
             () => stage.Servers[1].Process == ProcessState.Stopped, 5 * Duration.Second, "n2 has voted and crashed before it answered");

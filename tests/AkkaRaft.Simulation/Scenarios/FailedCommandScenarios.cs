@@ -48,6 +48,8 @@ internal static class FailedCommandScenarios
         var leader = stage.StartWithLeader();
         CommitWhileLeaderHangs(stage, leader);
 
+        // A follower with a torn write would wait for the dead leader.
+        stage.Await(() => !stage.Servers.Any(server => server.Disk.IsSyncing), Bound, "all writes are durable");
         foreach (var server in stage.Servers)
         {
             server.Stop("it dies", restartAfter: server.IsLeader ? -1 : Duration.Millisecond);

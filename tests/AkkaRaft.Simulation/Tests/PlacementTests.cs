@@ -41,6 +41,8 @@ public class PlacementTests
     [InlineData(RegionMutation.HidesLag, "CaughtUpIsTrue")]
     [InlineData(RegionMutation.ForgetsRemoval, "RemovalIsRemembered")]
     [InlineData(RegionMutation.EndsMovesEarly, "NoVoterIsDeleted")]
+    [InlineData(RegionMutation.VotesAtColdStart, "NoLostEntry")]
+    [InlineData(RegionMutation.ForgetsCut, "NoLostEntry")]
     public void A_missing_rule_is_found(RegionMutation mutation, string invariant)
     {
         // This stops at the first seed that finds it.
