@@ -144,8 +144,10 @@ public sealed class DowningTests : IAsyncLifetime
         await Nodes.DepositEverywhereAsync(1);
     }
 
-    [Fact]
-    public async Task The_survivor_refuses_a_node_that_returns_with_an_old_disk()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_survivor_refuses_a_node_that_returns_with_an_old_disk(bool restartsFirst)
     {
         await Nodes.StartAsync(1, 2, 3);
         await Nodes.DepositEverywhereAsync(1);
@@ -159,6 +161,11 @@ public sealed class DowningTests : IAsyncLifetime
         await Nodes[3].StatusAsync();
         await Nodes.LoseAsync(3);
         await Nodes.AssertOutlivesDowningAsync(2);
+        if (restartsFirst)
+        {
+            await Hosts.KillAsync(2);
+            await Nodes.LaunchAsync(2);
+        }
 
         Directory.Move(Hosts.PathOf("old"), Hosts.PathOf("node3"));
         await Nodes.LaunchAsync(3);

@@ -45,6 +45,8 @@ internal sealed class ProgramNodes : ThreeNodes
 
     public override Task KillAsync(params int[] nodes) => Task.WhenAll(nodes.Select(_cluster.KillAsync));
 
+    public Task StopAsync(int node) => _cluster.StopAsync(node);
+
     public override Task AddAsync(int node, string name) => _cluster.SetAsync(name, "invited");
 
     public override async Task<string[]> ReadAsync(int node) =>
