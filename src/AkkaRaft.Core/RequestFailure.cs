@@ -46,7 +46,7 @@ public enum RejectionReason
     /// <summary>The server is about to stop.</summary>
     ShuttingDown,
 
-    /// <summary>The leader has not committed an entry in its term yet, or has the only copy after a restore. Retry shortly.</summary>
+    /// <summary>The leader has not committed an entry in its term yet, or too few members vote after a restore. Try again.</summary>
     LeaderNotReady,
 
     /// <summary>A membership change, leadership transfer, entry skip or version activation is already in progress.</summary>

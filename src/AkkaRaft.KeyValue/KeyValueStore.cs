@@ -231,6 +231,8 @@ public sealed class KeyValueStore
     Verdict IAttachedStateMachine.JudgeToken(Secret token, bool needsRoot) =>
         VerdictOf(needsRoot ? Auth.Access.CheckRoot(token) : Auth.Access.Check(new CheckToken(), token));
 
+    bool IAttachedStateMachine.IsLogin(object command) => command is StoreRequest { Body: Login };
+
     string IAttachedStateMachine.SaltOf(string user) => Auth.Access.SaltOf(user);
 
     object IAttachedStateMachine.ForLog(object command, MemberTokens members)

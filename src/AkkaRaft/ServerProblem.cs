@@ -16,7 +16,7 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
 
     /// <summary>Whether commands fail or are at risk. That includes some warnings, for which a change of leader would not help.</summary>
     internal bool IsSevere => MakesUnhealthy
-        || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.Alarm;
+        || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.Alarm or ProblemKind.TooFewVoters;
 
     /// <summary>
     /// A rank that orders problems from the mildest to the worst. Those that make a server unhealthy are declared in that order.
@@ -140,6 +140,9 @@ public enum ProblemKind
     /// <summary>The leader's clock is more than a minute ahead of most voters' clocks.</summary>
     ClockAhead,
 
-    /// <summary>The journal has cut off a write that the server may have acknowledged, so it elects no leader until all voters answer.</summary>
+    /// <summary>The journal has cut off a possibly acknowledged write, so the server elects nobody until all voters answer.</summary>
     WriteCutOff,
+
+    /// <summary>A new or restored cluster rejects commands until a majority of its members votes. Its servers are not ready.</summary>
+    TooFewVoters,
 }

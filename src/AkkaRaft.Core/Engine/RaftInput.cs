@@ -66,7 +66,11 @@ internal enum RaftTimer
 internal sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
 
 /// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
-internal readonly record struct Proposal(IRequest Request, EntryPayload Payload, bool Forwarded);
+internal readonly record struct Proposal(IRequest Request, EntryPayload Payload, bool Forwarded)
+{
+    /// <summary>Whether the command only logs a user in, so that its loss would do no harm.</summary>
+    public bool IsLogin { get; init; }
+}
 
 /// <summary>All writes up to and including a <see cref="Persist.Sequence"/> are durable.</summary>
 internal sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);

@@ -61,6 +61,9 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     {
         state.Require(IsNew && state.Log.LastIndex == LogIndex.Zero, $"the log has already been started");
         Join(history);
+
+        // An operator may have formed the cluster without most of its members.
+        initial = initial.AwaitingMajority();
         state.Configurations.Reset(LogIndex.Zero, initial, keepsWhatFollows: false);
         state.Writes.Write(new Bootstrapped(initial));
         IsNew = false;

@@ -40,6 +40,13 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
                 continue;
             }
 
+            // An operator may have to log in to remove the members that will never come.
+            if (proposal is { Payload: Command or SessionCommand, IsLogin: false } && state.Configuration.WhyTooFewVoters is { } tooFew)
+            {
+                state.Reject(proposal.Request, RejectionReason.LeaderNotReady, $"it {tooFew}");
+                continue;
+            }
+
             // Other entries are small, and an operator needs one to remove that follower.
             if (receiver is not null && proposal.Payload is Command or SessionCommand)
             {

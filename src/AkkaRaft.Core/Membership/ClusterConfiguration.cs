@@ -89,6 +89,13 @@ public sealed record ClusterConfiguration
     /// </summary>
     public int Format { get; init; } = ClusterFormat.Base;
 
+    /// <summary>
+    /// Whether the voters have never been a majority of the members that are meant to vote. That is so after a restore or a recovery, and
+    /// in a cluster that was formed without most members. The leader rejects commands meanwhile, because too few disks would have them.
+    /// </summary>
+    /// <remarks>The numbers alone do not tell: a single server that is given two more members must keep serving.</remarks>
+    public bool AwaitsMajority { get; init; }
+
     /// <summary>Whether this is a joint configuration, which needs a majority of both the old and the new voters.</summary>
     public bool IsJoint => OutgoingVoters.Length > 0;
 
@@ -98,6 +105,14 @@ public sealed record ClusterConfiguration
     /// <summary>The size that counts against byte limits.</summary>
     public int SizeBytes =>
         Members.Sum(member => member.Value.Length + BytesPerMember + Addresses.GetValueOrDefault(member, "").Length);
+
+    /// <summary>Why the cluster accepts no commands yet, in words that follow a server's name, or null.</summary>
+    internal string? WhyTooFewVoters => AwaitsMajority
+        ? $"accepts no commands until {MajorityOfAll} members vote, and waits for {string.Join(", ", Promotable)}. Start them with empty"
+            + " data directories and let them catch up, or remove those that will never come"
+        : null;
+
+    private int MajorityOfAll => Quorum.Majority(Voters.Length + Promotable.Length);
 
     /// <summary>A configuration of voters only.</summary>
     public static ClusterConfiguration Of(params IEnumerable<ServerId> voters) => new(voters, [], [], []);
@@ -113,7 +128,8 @@ public sealed record ClusterConfiguration
         other is not null && Voters.SequenceEqual(other.Voters) && OutgoingVoters.SequenceEqual(other.OutgoingVoters)
         && Learners.SequenceEqual(other.Learners) && Addresses.SequenceEqual(other.Addresses)
         && Promotable.SequenceEqual(other.Promotable) && Incarnations.SequenceEqual(other.Incarnations)
-        && History == other.History && IsRestored == other.IsRestored && Founders.SequenceEqual(other.Founders) && Format == other.Format;
+        && History == other.History && IsRestored == other.IsRestored && Founders.SequenceEqual(other.Founders) && Format == other.Format
+        && AwaitsMajority == other.AwaitsMajority;
 
     /// <inheritdoc />
     public override int GetHashCode() => Members.Aggregate(Voters.Length, (hash, member) => HashCode.Combine(hash, member));
@@ -124,4 +140,7 @@ public sealed record ClusterConfiguration
         + (IsJoint ? $", outgoing {{{string.Join(", ", OutgoingVoters)}}}" : "")
         + (Learners.Length > 0 ? $", learners {{{string.Join(", ", Learners)}}}" : "")
         + (Promotable.Length > 0 ? $", to be promoted {{{string.Join(", ", Promotable)}}}" : "");
+
+    /// <summary>Returns this configuration with <see cref="AwaitsMajority"/> set only if its voters are too few.</summary>
+    internal ClusterConfiguration AwaitingMajority() => this with { AwaitsMajority = !Promotable.IsEmpty && Voters.Length < MajorityOfAll };
 }

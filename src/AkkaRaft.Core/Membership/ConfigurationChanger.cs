@@ -40,13 +40,17 @@ internal static class ConfigurationChanger
     }
 
     /// <summary>Returns the next configuration: C-old,new if the voters change, otherwise the target (dissertation, section 4.3).</summary>
-    public static ClusterConfiguration StepTowards(ClusterConfiguration current, ClusterConfiguration target) =>
-        current.Voters.SequenceEqual(target.Voters)
-            ? target
-            : target.With(
+    public static ClusterConfiguration StepTowards(ClusterConfiguration current, ClusterConfiguration target)
+    {
+        // The wait can end with C-old,new, because a command after that entry needs a majority of the new voters too.
+        var next = target.AwaitsMajority ? target.AwaitingMajority() : target;
+        return current.Voters.SequenceEqual(next.Voters)
+            ? next
+            : next.With(
                 outgoingVoters: current.Voters,
-                addresses: current.Addresses.SetItems(target.Addresses),
-                incarnations: current.Incarnations.SetItems(target.Incarnations));
+                addresses: current.Addresses.SetItems(next.Addresses),
+                incarnations: current.Incarnations.SetItems(next.Incarnations));
+    }
 
     /// <summary>Moves from C-old,new to C-new.</summary>
     public static ClusterConfiguration Leave(ClusterConfiguration joint)
@@ -117,5 +121,6 @@ internal static class ConfigurationChanger
             IsRestored = source.IsRestored,
             Founders = source.Founders,
             Format = source.Format,
+            AwaitsMajority = source.AwaitsMajority,
         };
 }

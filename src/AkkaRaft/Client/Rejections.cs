@@ -31,6 +31,7 @@ internal static class Rejections
             RejectionReason.NotAMember =>
                 $"{server} does not belong to the cluster, or waits for it to form. Ask a member, or try again",
             RejectionReason.ShuttingDown => $"{server} is not running",
+            RejectionReason.LeaderNotReady when rejected.Detail is not null => $"{server} leads, but is not ready yet",
             RejectionReason.LeaderNotReady => $"{server} has just become leader, and is not ready yet. Try again in a moment",
             RejectionReason.ChangeInProgress => "another administrative operation must finish first",
             RejectionReason.InvalidChange => "it is not allowed",

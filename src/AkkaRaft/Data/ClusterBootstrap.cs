@@ -56,7 +56,8 @@ internal sealed class ClusterBootstrap
     }
 
     /// <summary>
-    /// Returns the entry that makes this server the only voter, because no other server has the data. The others catch up as learners.
+    /// Returns the entry that makes this server the only voter, because no other server has the data. The others catch up as learners,
+    /// and commands wait until a majority votes.
     /// </summary>
     public EntriesAppended NewMembers(LogIndex last, Term term, ClusterConfiguration former)
     {
@@ -71,7 +72,7 @@ internal sealed class ClusterBootstrap
             History = former.History,
             Format = former.Format,
         };
-        return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members))]);
+        return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members.AwaitingMajority()))]);
     }
 
     /// <summary>Writes a backup or a survivor's snapshot into the server's folder, with the new cluster's id.</summary>

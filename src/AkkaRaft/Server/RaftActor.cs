@@ -88,7 +88,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _reads = new ClientReads(settings, _server, _pending, _access);
         _batch = new RequestBatch(Context, settings, _server, _peers.Filter, _pending, _access, _reads);
         _members = new MemberChanges(Context, setup, _server, directory, _pending);
-        _writes = new LeaderWrites(setup, _server, directory, stateMachines, _pending, _access, _members, _reads);
+        _writes = new LeaderWrites(setup, _server, stateMachines, _pending, _access, _members, _reads);
         _forwarder = new RequestForwarder(settings, _server, directory, _pending);
 
         var props = StateMachineActor.PropsOf(setup, stateMachines, _server.Diagnostics, availability, _server.Commands);

@@ -27,6 +27,9 @@ internal interface IAttachedStateMachine : IHasStateFormat
     /// <summary>Tells this instance that it has become the server's state.</summary>
     void Attach(LocalServer server);
 
+    /// <summary>Whether a decoded command only logs a user in. Any thread can call this.</summary>
+    bool IsLogin(object command) => false;
+
     // Any thread can use the next four members. They never wait for a long command.
 
     /// <summary>Whether authentication is on.</summary>

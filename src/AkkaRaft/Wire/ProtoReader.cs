@@ -133,6 +133,7 @@ internal static partial class ProtoReader
         IsRestored = members.IsRestored,
         Founders = [.. members.Founders.Select(Server)],
         Format = ReadFormat(members.Format),
+        AwaitsMajority = members.AwaitsMajority,
     };
 
     public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));

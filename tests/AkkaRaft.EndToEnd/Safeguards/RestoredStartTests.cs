@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
+using AkkaRaft.EndToEnd.Commands;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Operators;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
@@ -140,7 +142,59 @@ public sealed class RestoredStartTests
         await Eventually.IsTrueAsync("the leader", async () => (await nodes.Hosts[0].StatusAsync()).Role == RaftRole.Leader);
 
         var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => nodes.AddAsync(0, "bob"));
-        Assert.Contains("it has the only copy of the restored data", refusal.Message);
+        Assert.Contains("waits for node2, node3", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_restored_host_whose_members_are_down_is_not_ready_and_accepts_no_command_until_a_second_one_votes()
+    {
+        await using var nodes = new HostNodes();
+        await BackUpAndLoseAllAsync(nodes);
+        nodes.RestoreFrom = nodes.PathOf("backup");
+        nodes.Hocon = "akka-raft.client.timeout = 3s";
+        nodes.Launch(0);
+        await nodes.OutputAsync("form", "--without", "node2", "--without", "node3");
+        await Eventually.IsTrueAsync("the leader", async () => (await nodes.Hosts[0].StatusAsync()).Role == RaftRole.Leader);
+
+        var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => nodes.AddAsync(0, "bob"));
+        Assert.Equal(RejectionReason.LeaderNotReady, refusal.Reason);
+        Assert.Contains("waits for node2, node3", refusal.Message);
+        await nodes.AwaitNotReadyAsync(0, "waits for node2, node3");
+        Assert.Contains((await nodes.Hosts[0].StatusAsync()).Problems, problem => problem.Kind == ProblemKind.TooFewVoters);
+
+        nodes.Hocon = "";
+        await nodes.StartAsync(2);
+        await nodes.AwaitReadyAsync(0);
+        await nodes.AddAsync(2, "cat");
+        Assert.Equal(["ann", "cat"], await nodes.ReadAsync(2));
+    }
+
+    [Fact]
+    [RunsAdvice("ProblemMonitor: member remove")]
+    public async Task The_root_of_a_restored_store_can_log_in_and_remove_the_members_that_will_never_come()
+    {
+        string[] root = ["--user", ClusterProcess.LoginOf("root")];
+        await using var nodes = new ProgramNodes { Name = new TestClusterOptions().ClusterId };
+        await using (var lost = new ClusterProcess(nodes: 1))
+        {
+            await lost.StartAsync();
+            await lost.EnableAuthAsync();
+            await lost.OutputAsync(["backup", nodes.PathOf("backup"), .. root]);
+        }
+
+        (await CommandLineRun.RunAsync("restore", nodes.PathOf("backup"), "--config", nodes.FileOf(0))).AssertSucceeded();
+        nodes.Launch(0);
+        await nodes.OutputAsync(["form", "--without", "node2", "--without", "node3", .. root]);
+        await nodes.AwaitNotReadyAsync(0, "waits for node2, node3");
+
+        var remove = Advice.In((await nodes.RunAsync("status")).Output, "member remove");
+        foreach (var member in (string[])["node2", "node3"])
+        {
+            (await Advice.RunAsync($"{remove.Replace("MEMBER", member)} {string.Join(' ', root)}")).AssertSucceeded();
+        }
+
+        await nodes.AwaitReadyAsync(0);
+        await nodes.OutputAsync(["set", "k", "accepted", .. root]);
     }
 
     /// <summary>Leaves node 0 with a restored backup, and the others without directories.</summary>

@@ -22,7 +22,7 @@ internal sealed record Backup(SimulatedDisk Disk, Term Term, LogIndex LastIndex,
         {
             History = History,
         };
-        var entry = new LogEntry(LastIndex.Next, Term.Next, new ConfigurationChange(alone));
+        var entry = new LogEntry(LastIndex.Next, Term.Next, new ConfigurationChange(alone.AwaitingMajority()));
         disk.Prepare(new TermAndVote(entry.Term, null), new EntriesAppended([entry]));
         return disk;
     }

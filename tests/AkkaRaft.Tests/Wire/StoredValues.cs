@@ -49,6 +49,7 @@ internal static class StoredValues
         from history in Histories
         from isRestored in Flag
         from hasFounders in Flag
+        from awaitsMajority in Flag
         select new ClusterConfiguration(
             voters, outgoing, learners, members.Zip(addresses, KeyValuePair.Create), learners.Skip(1),
             members.Zip(incarnations, KeyValuePair.Create))
@@ -56,6 +57,7 @@ internal static class StoredValues
             History = history,
             IsRestored = isRestored,
             Founders = hasFounders ? [.. members.Order()] : [],
+            AwaitsMajority = awaitsMajority,
         };
 
     public static RaftSettings Settings => RaftSettings.From(ConfigurationFactory.ParseString(

@@ -173,6 +173,11 @@ internal sealed class ProblemMonitor(
 
     private IEnumerable<ServerProblem> Warnings()
     {
+        if (server.Protocol.Configuration.WhyTooFewVoters is { } tooFew && server.Protocol.Formation is null)
+        {
+            yield return new(ProblemKind.TooFewVoters, $"{Id} {tooFew}, with {server.Commands.Quote("member remove MEMBER")}");
+        }
+
         if (stateMachine.Divergence is { } divergence && !server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged))
         {
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());

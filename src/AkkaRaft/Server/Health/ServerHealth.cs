@@ -34,7 +34,7 @@ internal sealed class ServerHealth : HealthProbes
         { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation, status.Members)}",
         { Membership: MembershipStatus.None } => $"{status.Server} is waiting to be added to a cluster",
         { Membership: MembershipStatus.Joining } => $"{status.Server} is receiving the cluster's data and does not vote yet",
-        _ => null,
+        _ => status.Problems.FirstOrDefault(problem => problem.Kind == ProblemKind.TooFewVoters)?.Description,
     };
 
     private static async Task<string?> WhyUnreadableAsync(IActorRef raft, RaftStatus status)

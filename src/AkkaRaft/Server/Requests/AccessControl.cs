@@ -112,6 +112,8 @@ internal sealed class AccessControl(
         return true;
     }
 
+    public bool IsLogin(PendingRequest request) => request.Decoded is { } command && stateMachines.Attached?.IsLogin(command) == true;
+
     public string SaltOf(string user) => stateMachines.Attached?.SaltOf(user) ?? "";
 
     /// <summary>Makes a local read wait for the leader, until this server has caught up once.</summary>

@@ -11,8 +11,8 @@ namespace AkkaRaft.Server;
 
 /// <summary>What a leader does with writes: it queues them, validates those that are admitted, and proposes the valid ones.</summary>
 internal sealed class LeaderWrites(
-    ServerSetup setup, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines, PendingRequests pending,
-    AccessControl access, MemberChanges members, ClientReads reads)
+    ServerSetup setup, ServerContext server, StateMachineFactory stateMachines, PendingRequests pending, AccessControl access,
+    MemberChanges members, ClientReads reads)
 {
     /// <summary>How long the first commands of a new cluster wait for the activation of the latest version.</summary>
     private static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(1);
@@ -88,7 +88,8 @@ internal sealed class LeaderWrites(
             }
 
             request.ProposedAt = now;
-            proposals.Add(new Proposal(pending.Submit(request), EntryFor(request), request.IsForwarded));
+            var isLogin = access.IsLogin(request);
+            proposals.Add(new Proposal(pending.Submit(request), EntryFor(request), request.IsForwarded) { IsLogin = isLogin });
         }
 
         return proposals.Count == 0 ? null : new ProposalBatch(new Propose(now, proposals), traces);
@@ -201,7 +202,8 @@ internal sealed class LeaderWrites(
             return null;
         }
 
-        if (WhyTooFewVoters() is { } tooFew)
+        // The learners of a region's group are not in its first configuration, so the protocol cannot know that it must wait for them.
+        if (setup.Replica?.WhyTooFewVoters() is { } tooFew)
         {
             return Rejection.Of(RejectionReason.LeaderNotReady, tooFew);
         }
@@ -239,30 +241,6 @@ internal sealed class LeaderWrites(
             var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
             return Rejection.Of(RejectionReason.InvalidCommand, why);
         }
-    }
-
-    /// <summary>
-    /// Returns why a restored server must not accept commands yet, or null. Such a server is the only voter until another member has caught
-    /// up. It waits only for members that respond, because an operator may have formed the cluster without the others. Members that are
-    /// added later never hold it up.
-    /// </summary>
-    private string? WhyTooFewVoters()
-    {
-        // A region knows how many voters each group should have.
-        if (setup.Replica is { } replica)
-        {
-            return replica.WhyTooFewVoters();
-        }
-
-        var members = server.Protocol.Configuration;
-        var isAlone = !setup.HasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
-        if (isAlone && members.Promotable.Except(directory.Unresponsive()).Any())
-        {
-            return "it has the only copy of the restored data, and the other members are still catching up";
-        }
-
-        setup.HasAcceptedCommands = true;
-        return null;
     }
 
     private Rejection? WhyVersionForbids(object command)

@@ -57,9 +57,6 @@ internal sealed record ServerSetup(RaftSettings Settings)
     /// <summary>Creates a client of the server's group, for its event handlers and backups. By default, it uses the supervisor.</summary>
     public Func<OwnClient>? ClientFactory { get; init; }
 
-    /// <summary>Whether the server has accepted a command as leader. It is kept here to outlast a restart of the actor.</summary>
-    public bool HasAcceptedCommands { get; set; }
-
     // Diagnostics.
 
     /// <summary>The level at which the server logs ordinary events, such as a change of its role.</summary>
