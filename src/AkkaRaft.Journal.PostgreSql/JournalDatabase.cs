@@ -1,3 +1,4 @@
+using AkkaRaft.Data;
 using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
@@ -16,6 +17,10 @@ internal static class JournalDatabase
             THEN 'it has full_page_writes = off, so a power cut can damage it. Turn full_page_writes on'
           WHEN current_setting('synchronous_commit') = 'off'
             THEN 'it has synchronous_commit = off, although the connection asks for on. Turn it on for the database or the user'
+          WHEN current_setting('synchronous_commit') = 'local' AND current_setting('synchronous_standby_names') <> ''
+            THEN 'it has synchronous_commit = local, although the connection asks for on. Turn it on for the database or the user'
+          WHEN current_setting('client_min_messages') = 'error'
+            THEN 'it has client_min_messages = error, which hides a commit that the standby lacks. Set it to warning for the user'
           WHEN current_setting('zero_damaged_pages') = 'on'
             THEN 'it has zero_damaged_pages = on, which silently drops damaged records. Turn zero_damaged_pages off'
           WHEN EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('journal') AND relpersistence <> 'p')
@@ -26,12 +31,14 @@ internal static class JournalDatabase
         END
         """;
 
-    /// <summary>Returns the statements that would give the user the permissions that the plugin needs, or null if it has them.</summary>
+    /// <summary>Returns the statements that would give the user the permissions that the journal needs, or null if it has them.</summary>
     private const string MissingGrants =
-        """
+        $"""
         SELECT string_agg(format('GRANT %s ON %I.%I TO %I;', privilege, nspname, relname, current_user), ' ')
         FROM (VALUES ('journal', 'SELECT'), ('journal', 'INSERT'), ('journal', 'UPDATE'), ('journal', 'DELETE'),
-          ('tags', 'SELECT'), ('tags', 'DELETE')) AS needed (name, privilege)
+          ('tags', 'SELECT'), ('tags', 'DELETE'),
+          ('{JournalClaim.Table}', 'SELECT'), ('{JournalClaim.Table}', 'INSERT'), ('{JournalClaim.Table}', 'UPDATE'))
+          AS needed (name, privilege)
         JOIN pg_class ON pg_class.oid = to_regclass(name)
         JOIN pg_namespace ON pg_namespace.oid = relnamespace
         WHERE NOT has_table_privilege(name, privilege)
@@ -77,13 +84,16 @@ internal static class JournalDatabase
         DEALLOCATE columns
         """;
 
-    /// <summary>Creates missing tables. Refuses a database that is unreachable, could lose writes, or would fail them.</summary>
-    public static void Prepare(string connectionString)
+    /// <summary>
+    /// Creates missing tables, and claims the journal. Refuses a database that is unreachable, could lose writes, or would fail them.
+    /// </summary>
+    public static JournalClaim Prepare(string connectionString, DataDirectory directory)
     {
         try
         {
             // A pooled connection may be left from before a restart of the database.
             using var connection = new NpgsqlConnection($"{connectionString};Pooling=false");
+            StandbyWaits.Watch(connection);
             connection.Open();
             if (Scalar(connection, WhyUnsafe) is string why)
             {
@@ -93,11 +103,20 @@ internal static class JournalDatabase
             CreateIfMissing(connection, "journal", CreateJournal);
             CreateIfMissing(connection, "tags", CreateTags);
             Scalar(connection, CheckColumns);
+            CreateIfMissing(connection, JournalClaim.Table, JournalClaim.CreateTable);
             if (Scalar(connection, MissingGrants) is string grants)
             {
                 throw new RaftJournalException(
                     $"The journal's user lacks permissions in the database {connection.Database}. Run: {grants}");
             }
+
+            var claim = JournalClaim.Take(connection, directory);
+            StandbyWaits.RequireConfirmed(connection);
+            return claim;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            throw new RaftJournalException($"The data directory {directory.Path} cannot be written: {cause.Message}", cause);
         }
         catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.UndefinedColumn)
         {
@@ -124,6 +143,7 @@ internal static class JournalDatabase
         try
         {
             Scalar(connection, create);
+            StandbyWaits.RequireConfirmed(connection);
         }
         catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {

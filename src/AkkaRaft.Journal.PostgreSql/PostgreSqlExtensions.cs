@@ -6,7 +6,7 @@ namespace AkkaRaft;
 public static class PostgreSqlExtensions
 {
     /// <summary>Keeps the journal in a database, and the snapshots in the <c>snapshots</c> subfolder of a local directory.</summary>
-    /// <remarks>A database that could lose writes is refused. Make sure that only one process uses the database.</remarks>
+    /// <remarks>A database that could lose writes is refused. So is one whose journal belongs to another directory.</remarks>
     /// <param name="options">The server's options.</param>
     /// <param name="connectionString">An Npgsql connection string. The database must exist, and servers should not share one.</param>
     /// <param name="directory">The server's own directory. It is created if it does not exist.</param>

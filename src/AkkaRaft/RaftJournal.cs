@@ -86,6 +86,9 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     {
     }
 
+    /// <summary>Prepares the storage for the owner of a locked directory. It throws like <see cref="Prepare"/>.</summary>
+    internal virtual void Open(DataDirectory directory) => Prepare(new ServerId(directory.Owner.Server));
+
     /// <summary>The connection string of a SQLite journal at its usual place.</summary>
     internal static string SqliteConnectionString(string directory) => new DbConnectionStringBuilder
     {

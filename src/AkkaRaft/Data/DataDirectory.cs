@@ -1,5 +1,4 @@
 using Akka.Configuration;
-using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
@@ -112,7 +111,7 @@ internal sealed class DataDirectory : IDisposable
     ];
 
     /// <summary>Checks the journal, or creates it. A failure leaves the directory locked, for a repair or a retry.</summary>
-    /// <exception cref="RaftConfigurationException">The owner has a journal of another kind.</exception>
+    /// <exception cref="RaftConfigurationException">The owner has a journal of another kind, or another process has this one.</exception>
     /// <exception cref="DataDamagedException">The journal has lost records.</exception>
     /// <exception cref="RaftJournalException">The journal cannot be used.</exception>
     public void OpenJournal()
@@ -122,7 +121,7 @@ internal sealed class DataDirectory : IDisposable
         RefuseOtherJournal();
         RequireJournal();
         Journal.LastConfirmed = 0;
-        Journal.Prepare(new ServerId(Owner.Server));
+        Journal.Open(this);
         if (Writing(Path, () => Journal.Files?.FindBrokenWrite(Owner.Server)) is { } broken)
         {
             Writing(Path, () => Cut.Set(broken));

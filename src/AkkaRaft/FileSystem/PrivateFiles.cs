@@ -12,7 +12,7 @@ internal static class PrivateFiles
 
     /// <summary>What a server or a region keeps in its data directory. The patterns also match files that a repair has set aside.</summary>
     private static readonly string[] DataPatterns =
-        ["identity.json*", "lock", "raft.db*", "file-journal*", "snapshots*", "placement*", "groups", MarkFile.Name];
+        ["identity.json*", "lock", "claim", "raft.db*", "file-journal*", "snapshots*", "placement*", "groups", MarkFile.Name];
 
     public static void CreateDirectory(string path)
     {

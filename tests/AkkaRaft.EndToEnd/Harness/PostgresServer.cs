@@ -32,26 +32,22 @@ internal sealed class PostgresServer : IAsyncDisposable
         + $"\nakkaraft.postgres = \"{ConnectionString}\"\n";
 
     /// <summary>Creates a server, starts it and waits until it accepts queries.</summary>
-    public static async Task<PostgresServer> StartNewAsync()
-    {
-        var server = new PostgresServer(SystemPackages.PostgresFolder
-            ?? throw new InvalidOperationException("PostgreSQL is not installed: there is no initdb (Debian: apt-get install postgresql)."));
-        try
-        {
-            if (Environment.IsPrivilegedProcess)
-            {
-                await RunAsync("chown", "postgres", server._folder.Path);
-            }
+    public static Task<PostgresServer> StartNewAsync() => StartNewAsync("initdb", "--auth=trust");
 
-            await RunAsync(server.AsItsUser("initdb", "--no-sync", "--auth=trust", "--username=akkaraft", "--pgdata", server.Data));
-            await server.StartAsync();
-            return server;
-        }
-        catch
-        {
-            await server.DisposeAsync();
-            throw;
-        }
+    /// <summary>Creates a copy of this server that follows it, and starts it.</summary>
+    public Task<PostgresServer> StartStandbyAsync() =>
+        StartNewAsync("pg_basebackup", "--host=127.0.0.1", $"--port={Port}", "--checkpoint=fast", "--write-recovery-conf");
+
+    /// <summary>Sets whether each commit waits for a standby, and returns once the setting is in effect.</summary>
+    public async Task WaitForStandbysAsync(bool waits = true)
+    {
+        await ExecuteAsync($"ALTER SYSTEM SET synchronous_standby_names = '{(waits ? "*" : "")}'");
+        await ExecuteAsync("SELECT pg_reload_conf()");
+        await Eventually.IsTrueAsync(
+            "the setting", async () => waits.Equals(await ExecuteAsync("SELECT current_setting('synchronous_standby_names') <> ''")));
+
+        // The checkpointer passes this setting on to the other processes. It reads its settings before a checkpoint.
+        await ExecuteAsync("CHECKPOINT");
     }
 
     /// <summary>The connection string of a node's journal.</summary>
@@ -119,6 +115,30 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         await EndShellAsync();
         _folder.Dispose();
+    }
+
+    /// <summary>Starts a server on the data that a program creates.</summary>
+    private static async Task<PostgresServer> StartNewAsync(string program, params string[] options)
+    {
+        var server = new PostgresServer(SystemPackages.PostgresFolder
+            ?? throw new InvalidOperationException(
+                "PostgreSQL is not installed: there is no initdb (Debian: apt-get install postgresql)."));
+        try
+        {
+            if (Environment.IsPrivilegedProcess)
+            {
+                await RunAsync("chown", "postgres", server._folder.Path);
+            }
+
+            await RunAsync(server.AsItsUser(program, [.. options, "--no-sync", "--username=akkaraft", "--pgdata", server.Data]));
+            await server.StartAsync();
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
     }
 
     private async Task EndShellAsync()
