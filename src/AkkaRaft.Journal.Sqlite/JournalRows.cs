@@ -18,6 +18,11 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
 
     public bool HasTable() => Query("SELECT count(*) FROM sqlite_master WHERE name = 'journal' COLLATE NOCASE") is 1L;
 
+    /// <summary>Whether any Raft server has written a row. This may read the whole table.</summary>
+    public bool HasRecord() =>
+        Query("SELECT count(*) FROM pragma_table_info('journal') WHERE name IN ('identifier', 'manifest')") is 2L
+        && Query($"SELECT 1 FROM journal WHERE {IsRecord} LIMIT 1") is not null;
+
     /// <summary>Returns the <c>ordering</c> of the server's last row, or 0.</summary>
     public long LastOrdering(PreparedStatements? prepared = null)
     {

@@ -63,6 +63,38 @@ internal static class SharedFileCheck
         }
     }
 
+    /// <inheritdoc cref="ISharedJournalFile.HasLog" />
+    public static bool HasLog(string connectionString)
+    {
+        if (FileOf(connectionString) is not { } file)
+        {
+            return false;
+        }
+
+        // Only a server writes this mark, which also shows a log that is damaged or gone. Early formats had none.
+        if (File.Exists(SqliteFile.EndMarkOf(file)))
+        {
+            return true;
+        }
+
+        if (JournalCopy.SizeOf(file) == 0)
+        {
+            return false;
+        }
+
+        try
+        {
+            using var connection = SqliteFile.OpenExisting(connectionString);
+            return new JournalRows(connection, serverId: "").HasRecord();
+        }
+        catch (SqliteException failure)
+        {
+            throw SqliteFile.CannotOpen(file, failure);
+        }
+    }
+
+    public static bool IsOn(string file, string connectionString) => FileNames.PathComparer.Equals(FileOf(connectionString), file);
+
     private static RaftJournalException SharedWith(string file, string other) => new(
         $"A server needs its SQLite file to itself, but this one shares {file} with {other}. Give the application another plugin on"
         + " another file, move its data there, and select the server's plugin with akka-raft.journal-plugin-id. Remove a section that"
@@ -84,19 +116,19 @@ internal static class SharedFileCheck
         }
     }
 
-    private static bool IsOn(string file, string connectionString)
+    private static string? FileOf(string connectionString)
     {
         try
         {
             // SQLite also takes a URI, such as file:raft.db?mode=rw.
             var name = SqliteFile.NameOf(connectionString);
             var path = name.StartsWith(UriScheme, StringComparison.Ordinal) ? name[UriScheme.Length..].Split('?')[0] : name;
-            return FileNames.PathComparer.Equals(Path.GetFullPath(path), file);
+            return Path.GetFullPath(path);
         }
         catch (Exception failure) when (failure is ArgumentException or FormatException or OverflowException)
         {
             // The connection string is empty, or for another database.
-            return false;
+            return null;
         }
     }
 

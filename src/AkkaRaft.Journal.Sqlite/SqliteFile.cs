@@ -60,7 +60,7 @@ internal static class SqliteFile
         CREATE INDEX IF NOT EXISTS tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr);
         """;
 
-    public static string PathIn(string directory) => Path.Combine(directory, "raft.db");
+    public static string PathIn(string directory) => RaftJournal.SqliteFileIn(directory);
 
     public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
 

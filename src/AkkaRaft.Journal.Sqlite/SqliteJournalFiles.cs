@@ -7,7 +7,7 @@ namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>The database of a SQLite journal, with its write-ahead log and its end mark.</summary>
 #pragma warning disable CA1001 // ClosePool closes the mark, and the files can be prepared again.
-internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles
+internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles, ISharedJournalFile
 #pragma warning restore CA1001
 {
     private readonly Lock _gate = new();
@@ -38,6 +38,10 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     public PreparedStatements Statements { get; } = new();
 
     public static SqliteJournalFiles At(string file) => new(new SqliteConnectionStringBuilder { DataSource = file }.ConnectionString);
+
+    public bool Is(string path) => SharedFileCheck.IsOn(path, connectionString);
+
+    public bool HasLog() => SharedFileCheck.HasLog(connectionString);
 
     /// <summary>Calls <see cref="SqliteFile.Prepare"/>. From then on, each write updates the end mark.</summary>
     public void Prepare(string serverId)

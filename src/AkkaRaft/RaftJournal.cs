@@ -89,10 +89,13 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>Prepares the storage for the owner of a locked directory. It throws like <see cref="Prepare"/>.</summary>
     internal virtual void Open(DataDirectory directory) => Prepare(new ServerId(directory.Owner.Server));
 
+    /// <summary>The usual place of a SQLite journal.</summary>
+    internal static string SqliteFileIn(string directory) => Path.Combine(directory, "raft.db");
+
     /// <summary>The connection string of a SQLite journal at its usual place.</summary>
     internal static string SqliteConnectionString(string directory) => new DbConnectionStringBuilder
     {
-        ["Data Source"] = Path.Combine(directory, "raft.db"),
+        ["Data Source"] = SqliteFileIn(directory),
 
         // The wait for a lock ends before the circuit breaker's timeout, so that errors say "database is locked".
         ["Default Timeout"] = 8,

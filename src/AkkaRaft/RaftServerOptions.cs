@@ -160,7 +160,7 @@ public sealed record RaftServerOptions : IJournalOptions
     {
         if (Journal is null && NodeJournal.DirectoryIn(config, Name) is { } directory)
         {
-            Journal = NodeJournal.Of(config, Name);
+            Journal = NodeJournal.NextToApplication(config, Name);
             DataDirectory = directory;
             HasJournalFromHocon = true;
         }

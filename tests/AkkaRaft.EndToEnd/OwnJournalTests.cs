@@ -16,6 +16,9 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "nightly-hosts")]
 public sealed class OwnJournalTests
 {
+    private const string NoPluginId = "akka-raft.journal-plugin-id = \"\"";
+    private const string OnDefaultJournal = "akka-raft.journal-plugin-id = akka.persistence.journal.sql";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     [Fact]
@@ -48,12 +51,54 @@ public sealed class OwnJournalTests
         }
     }
 
+    /// <summary>Regression: the server took the program's database, and the program's first write failed.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_server_without_a_plugin_id_leaves_the_default_journal_to_the_program(bool hasEvents)
+    {
+        using var folder = new TemporaryFolder();
+        if (hasEvents)
+        {
+            await AddAndPersistAsync(folder.Path, settings: "");
+            Directory.Delete(Path.Combine(folder.Path, "raft"), recursive: true);
+        }
+
+        Assert.Equal((5, "written"), await AddAndPersistAsync(folder.Path, NoPluginId));
+        Assert.Equal((10, "written"), await AddAndPersistAsync(folder.Path, NoPluginId));
+        Assert.Equal((15, "written"), await AddAndPersistAsync(folder.Path, settings: ""));
+    }
+
+    [Fact]
+    public async Task A_server_without_a_plugin_id_finds_its_log_in_the_default_journal_even_without_an_end_mark()
+    {
+        using var folder = new TemporaryFolder();
+        await AddAndPersistAsync(folder.Path, OnDefaultJournal);
+
+        // Early formats had no end mark.
+        File.Delete(Path.Combine(folder.Path, "app.db-end"));
+
+        Assert.Equal(10, (await AddAndPersistAsync(folder.Path, NoPluginId)).Sum);
+        Assert.False(File.Exists(Path.Combine(folder.Path, "raft", "raft.db")));
+    }
+
+    [Fact]
+    public void A_default_journal_that_cannot_be_read_is_neither_taken_nor_ignored()
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(Path.Combine(folder.Path, "app.db"), new string('x', 4096));
+        var config = ConfigurationFactory.ParseString(NoPluginId).WithFallback(ConfigIn(folder.Path));
+
+        Assert.Equal("akka-raft.journal-plugin-id", Assert.Throws<RaftConfigurationException>(() => Raft.CreateSetup(config)).Key);
+    }
+
     /// <summary>Regression: the error read as if the server had to move to another plugin, where its log was then missing.</summary>
     [Fact]
     public async Task A_server_that_has_taken_the_default_journal_keeps_its_log_if_the_user_follows_the_error()
     {
         using var folder = new TemporaryFolder();
-        var (_, refused) = await AddAndPersistAsync(folder.Path, "akka-raft.journal-plugin-id = \"\"");
+        await AddAndPersistAsync(folder.Path, OnDefaultJournal);
+        var (_, refused) = await AddAndPersistAsync(folder.Path, NoPluginId);
         Assert.Contains("set akka-raft.journal-plugin-id to this plugin", Assert.IsType<RaftJournalException>(refused).Message);
 
         var moved = await Assert.ThrowsAsync<DataDamagedException>(() => AddAndPersistAsync(folder.Path, settings: ""));
@@ -71,7 +116,7 @@ public sealed class OwnJournalTests
                 }
               }
               """;
-        Assert.Equal((10, "written"), await AddAndPersistAsync(folder.Path, advised));
+        Assert.Equal((15, "written"), await AddAndPersistAsync(folder.Path, advised));
     }
 
     /// <summary>Starts the program, adds 5, and persists an event. Returns the sum and the outcome of that write.</summary>

@@ -155,7 +155,8 @@ internal static class NodeRunner
         var keys = new ListenKeys($"{tcp}.port", $"{tcp}.hostname and port");
         try
         {
-            return ActorSystems.Create(ContactPoint.SystemName, Raft.CreateSetup(node.ForSetup, RemotingLog.Filter()));
+            var setup = ConfiguredServers.SetupOf(node.ForSetup, [RemotingLog.Filter()], isProgram: true);
+            return ActorSystems.Create(ContactPoint.SystemName, setup);
         }
         catch (RaftConfigurationException refusal)
         {

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Akka.Configuration;
 using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Settings;
 
@@ -38,6 +39,23 @@ internal static class NodeJournal
 
         journal.FindOthers = directory => OthersOf(config, name, directory);
         return name is not null && plugin is RaftJournal.SqlPlugin or FilePlugin ? journal.CopyFor(name) : journal;
+    }
+
+    /// <summary>
+    /// Like <see cref="Of"/>, for an actor system that may have persistent actors. A SQLite file cannot be shared, so the server leaves
+    /// that of Akka's default journal to them, unless its log is there.
+    /// </summary>
+    /// <exception cref="RaftConfigurationException">The journal's package is missing, or that file cannot be read.</exception>
+    public static RaftJournal NextToApplication(Config config, string? name)
+    {
+        var journal = Of(config, name);
+        if (PluginKey(config, name) != AkkasKey || journal is not { Files: ISharedJournalFile file, Plugin: not RaftJournal.SqlPlugin }
+            || BelongsToServer(config, journal.Plugin, file))
+        {
+            return journal;
+        }
+
+        return Of(new HoconLines().Add(PluginChecks.JournalKey, RaftJournal.SqlPlugin).ToConfig().WithFallback(config));
     }
 
     /// <summary>Adds the journal's settings, and puts the snapshots into the data directory unless they have another place.</summary>
@@ -89,6 +107,32 @@ internal static class NodeJournal
         return name is null && string.IsNullOrEmpty(config.GetString(own)) && config.HasPath(AkkasKey) ? AkkasKey : own;
     }
 
+    /// <summary>Whether the file of Akka's default journal is the server's, and not the application's.</summary>
+    private static bool BelongsToServer(Config config, string plugin, ISharedJournalFile file)
+    {
+        // Code selects the database of such a section, as WithSqlPersistence does with DataOptions. Any log is in the data directory.
+        if (string.IsNullOrEmpty(config.GetString($"{plugin}.connection-string")))
+        {
+            return false;
+        }
+
+        try
+        {
+            // The program's own files name the usual place. Any other file is searched only while that place has no journal.
+            var usual = RaftJournal.SqliteFileIn(DirectoryIn(config)!);
+            return file.Is(usual) || (JournalCopy.SizeOf(usual) == 0 && file.HasLog());
+        }
+        catch (RaftJournalException failure)
+        {
+            throw new RaftConfigurationException(
+                PluginChecks.JournalKey,
+                "empty",
+                $"the server cannot tell whether its log is in Akka's default journal. {failure.Message} If it is, set this key to"
+                + $" {plugin}. Otherwise set it to {RaftJournal.SqlPlugin}",
+                failure);
+        }
+    }
+
     /// <summary>Returns the journal with our safeguards for a plugin's section, or null if we have none for it.</summary>
     private static RaftJournal? Guarded(Config config, string key, string plugin, string directory)
     {
@@ -118,8 +162,9 @@ internal static class NodeJournal
         RaftJournal Load(string kind, string location)
         {
             var package = $"AkkaRaft.Journal.{kind}";
+            var orElse = key == AkkasKey && kind != "Sqlite" ? $". {PluginChecks.IfApplicationsJournal}" : "";
             var type = Type.GetType($"{package}.{kind}RaftJournal, {package}")
-                ?? throw new RaftConfigurationException(key, $"'{plugin}'", $"{package} is missing: add the package {package}");
+                ?? throw new RaftConfigurationException(key, $"'{plugin}'", $"{package} is missing: add the package {package}{orElse}");
             return (RaftJournal)type.GetConstructor([typeof(string)])!.Invoke(BindingFlags.DoNotWrapExceptions, null, [location], null);
         }
     }

@@ -27,7 +27,8 @@ internal sealed class ConfiguredServers : Setup
     public static Config Defaults =>
         DefaultValue.Mark(ConfigurationFactory.FromResource<Raft>("AkkaRaft.server-system.conf")).WithFallback(Raft.DefaultConfig);
 
-    public static ActorSystemSetup SetupOf(Config config, IEnumerable<Setup> others)
+    /// <summary>Returns a system's setup. The program has no persistent actors, so its server always uses the default journal.</summary>
+    public static ActorSystemSetup SetupOf(Config config, IEnumerable<Setup> others, bool isProgram = false)
     {
         SettingsChecks.RefuseUnknownKeys(config);
         var servers = new ConfiguredServers();
@@ -37,7 +38,7 @@ internal sealed class ConfiguredServers : Setup
         var whole = config;
         foreach (var name in NamesIn(config))
         {
-            var journal = NodeJournal.Of(config, name);
+            var journal = isProgram ? NodeJournal.Of(config, name) : NodeJournal.NextToApplication(config, name);
             servers.Add(name, journal);
             whole = NodeJournal.AddTo(whole, journal, name);
             if (journal.SetupFor(setups) is { } connections)

@@ -11,7 +11,13 @@ internal static class PluginChecks
     /// <summary>Marks a section of Akka.Persistence.Sql whose tables a <see cref="RaftJournal"/> creates and checks.</summary>
     public const string FixedTablesKey = "fixed-tables";
 
-    private const string JournalKey = "akka-raft.journal-plugin-id";
+    public const string JournalKey = "akka-raft.journal-plugin-id";
+
+    /// <summary>Ends an error about Akka's default journal, whose other advice would change the application's own plugin.</summary>
+    public const string IfApplicationsJournal =
+        "If this is the journal of your own actors, and the server is new, leave it as it is. Add the package AkkaRaft.Journal.Sqlite"
+        + $" and the line `{JournalKey} = {RaftJournal.SqlPlugin}` instead";
+
     private const string AllowVolatile = "or set akka-raft.allow-volatile-journal = on in a test";
     private const string FallbackSection = "akka.persistence.journal-plugin-fallback";
     private static readonly string[] SqlCounts =
@@ -76,9 +82,11 @@ internal static class PluginChecks
             throw reader.Wrong($"{plugin}.connection-string", $"{why}. Set Data Source to the path of a file, {AllowVolatile}");
         }
 
+        var isDefault = plugin != RaftJournal.SqlPlugin && plugin == reader.Config.GetString("akka.persistence.journal.plugin");
+        var orElse = isDefault ? $". {IfApplicationsJournal}" : "";
         if (reader.Config.GetBoolean($"{plugin}.{FixedTablesKey}"))
         {
-            CheckTables(reader, plugin);
+            CheckTables(reader, plugin, orElse);
             CheckTuning(reader, plugin);
         }
 
@@ -87,8 +95,8 @@ internal static class PluginChecks
         var mode = reader.Text(reader.Config.HasPath(modeKey) ? modeKey : $"{FallbackSection}.replay-filter.mode");
         if (mode != "fail")
         {
-            throw new RaftConfigurationException(
-                modeKey, $"'{mode}'", "it must be 'fail': a journal that was written by two servers must not be repaired by guessing");
+            const string expected = "it must be 'fail': a journal that was written by two servers must not be repaired by guessing";
+            throw new RaftConfigurationException(modeKey, $"'{mode}'", expected + orElse);
         }
 
         string Text(string key) => reader.Config.GetString($"{plugin}.{key}", "") ?? "";
@@ -156,7 +164,7 @@ internal static class PluginChecks
     /// Refuses settings that select other tables than those that AkkaRaft sets up. With other values, the plugin would miss the tables or
     /// the connections that were prepared for it.
     /// </summary>
-    private static void CheckTables(SettingsReader reader, string plugin)
+    private static void CheckTables(SettingsReader reader, string plugin, string orElse)
     {
         Require("plugin-id", plugin);
         Require("table-mapping", "default");
@@ -181,7 +189,7 @@ internal static class PluginChecks
         void Require(string key, params string[] allowed) => reader.Require(
             allowed.Contains(reader.Config.GetString($"{plugin}.{key}") ?? ""),
             $"{plugin}.{key}",
-            "AkkaRaft sets up this journal's tables and connections itself. Remove this setting");
+            $"AkkaRaft sets up this journal's tables and connections itself. Remove this setting{orElse}");
     }
 
     /// <summary>Checks that a segment fits in min-free-disk, because the file journal rewrites a segment at startup.</summary>
