@@ -76,6 +76,12 @@ internal sealed record ProtocolOptions
     /// </summary>
     public TimeSpan ListenBeforeForming { get; init; }
 
+    /// <summary>
+    /// Whether this server begins a history only on an operator's order (<see cref="FormCluster"/>). Empty disks do not prove that a
+    /// cluster is new: its servers may have been started in the wrong place.
+    /// </summary>
+    public bool NeedsOrderToForm { get; init; }
+
     /// <summary>The maximum number of messages waiting for a write to become durable. Further messages are dropped.</summary>
     public int MaxHeldMessages { get; init; } = 1024;
 

@@ -31,7 +31,7 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
 
     private async Task RestoreAsync(Func<IStateMachine> stateMachine, string backup)
     {
-        if (!IsUsed && await Raft.RestoreAsync(system, stateMachine, settings, backup).ConfigureAwait(false))
+        if (await Raft.RestoreAsync(system, stateMachine, settings, backup, repair).ConfigureAwait(false))
         {
             _log.Info("Restored the backup {Backup}. Start the other members with empty data directories.", backup);
         }

@@ -260,6 +260,32 @@ public sealed class RaftRegion
         : StatusWhileStarting;
 
     /// <summary>
+    /// Forms a new region, as <c>akkaraft form</c> does. Nodes without data wait for this, unless all are on loopback. Call it when an
+    /// operator asks for it, and never at each start: that would replace lost data with an empty region.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait. The order then ends within seconds.</param>
+    /// <returns>False if the region already exists. Nothing is changed then.</returns>
+    /// <exception cref="InvalidOperationException">This host is a proxy, or is still opening its data.</exception>
+    /// <exception cref="TimeoutException">The region was not formed within the client's timeout. The message says why.</exception>
+    public async Task<bool> FormAsync(CancellationToken cancellationToken = default)
+    {
+        var wasOrdered = false;
+        var waited = Stopwatch.StartNew();
+        while (await ViewAsync(cancellationToken).ConfigureAwait(false) is { Map: null } view)
+        {
+            if (waited.Elapsed > Timeout)
+            {
+                throw new TimeoutException($"Gave up waiting, because {view.WaitReason}.");
+            }
+
+            wasOrdered |= await OrderFormationAsync(cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+
+        return wasOrdered;
+    }
+
+    /// <summary>
     /// Moves all replicas off a node, whether it is running or gone permanently. The task ends when that decision is committed. Keep a
     /// running node up until <see cref="RegionStatus.GroupsUsing"/> is 0. It gets replicas again only with an empty data directory.
     /// </summary>
@@ -358,6 +384,19 @@ public sealed class RaftRegion
 
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Passes an operator's order to the node, and returns whether it has taken it.</summary>
+    internal async Task<bool> OrderFormationAsync(CancellationToken cancellationToken)
+    {
+        // A proxy can still tell that the region exists.
+        if ((await ViewAsync(cancellationToken).ConfigureAwait(false)).Map is not null)
+        {
+            return false;
+        }
+
+        RequireNode();
+        return await AskNodeAsync<bool>(new FormRegion(), cancellationToken).ConfigureAwait(false);
     }
 
     internal RaftClient CreateClient(int group) => Hosted.Running.CreateClient(group);

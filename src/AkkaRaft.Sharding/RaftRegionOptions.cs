@@ -37,8 +37,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     public bool SingleNode { get; set; }
 
     /// <summary>
-    /// Whether a node without data only waits for an existing region, or for one that another node restores. Otherwise, enough empty nodes
-    /// form a new region if none of the old nodes is in their Akka.Cluster. Turn it on once the region exists.
+    /// Whether a node without data only waits for an existing region, or for one that another node restores. It then takes no part in an
+    /// empty region, even on loopback or after <c>akkaraft form</c>.
     /// </summary>
     public bool Join { get; set; }
 
@@ -86,7 +86,8 @@ public sealed class RaftRegionOptions : IJournalOptions
 
     /// <summary>
     /// The path of a backup from <see cref="RaftRegion"/>. It is used only if this node has no data. Set it on one of the nodes that form
-    /// the region; the others start empty and receive the data from it. This node then joins no region that already exists.
+    /// the region; the others start empty and receive the data from it. This node then joins no region that already exists. Unless all
+    /// nodes are on loopback, the region waits for <c>akkaraft form</c>.
     /// </summary>
     public string? RestoreFrom { get; set; }
 

@@ -124,7 +124,8 @@ public sealed class Raft
 
     /// <summary>
     /// Restores a backup into a server's empty journal. Call it on one member, before <c>Start</c>. The other members start empty, and
-    /// receive the data from this one. Client sessions end, and the cluster begins a new history.
+    /// receive the data from this one. Client sessions end, and the cluster begins a new history. Unless all members are on loopback, it
+    /// first waits for <see cref="RaftClient.FormClusterAsync"/>, because this call would also run after a later loss of the disk.
     /// </summary>
     /// <param name="system">The actor system in which the server will run.</param>
     /// <param name="stateMachine">Creates an empty state machine, which must be able to read the backup.</param>
@@ -134,21 +135,27 @@ public sealed class Raft
     /// <exception cref="RaftConfigurationException">The backup is missing, damaged, or belongs to another state machine.</exception>
     /// <exception cref="UnsupportedVersionException">The state machine's code is older than the version in the backup.</exception>
     /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
-    public static async Task<bool> RestoreAsync(
-        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile)
+    public static Task<bool> RestoreAsync(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile) =>
+        RestoreAsync(system, stateMachine, settings, backupFile, opened: null);
+
+    /// <summary>Restores a backup. A host passes the directory that it has opened itself.</summary>
+    internal static async Task<bool> RestoreAsync(
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, DataRepair? opened)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentException.ThrowIfNullOrWhiteSpace(backupFile);
         var empty = stateMachine();
-        if (await OpenToFillAsync(system, settings, empty).ConfigureAwait(false) is { IsUsed: true })
+        var repair = await OpenToFillAsync(system, settings, empty).ConfigureAwait(false) ?? opened;
+        if (repair is { IsUsed: true })
         {
             return false;
         }
 
         var file = Path.GetFullPath(backupFile);
-        return await BackupRestore.RunAsync(system, empty, new StoredDefaults(empty).RequireOfSnapshot, settings, file)
+        var defaults = new StoredDefaults(empty);
+        return await BackupRestore.RunAsync(system, empty, defaults.RequireOfSnapshot, settings, file, marked: repair?.Data)
             .ConfigureAwait(false);
     }
 

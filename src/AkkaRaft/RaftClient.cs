@@ -21,7 +21,7 @@ namespace AkkaRaft;
 /// </summary>
 public sealed class RaftClient : IDisposable
 {
-    private static readonly TimeSpan SnapshotPollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly RaftClientSettings _settings;
     private readonly PayloadCodec _codec;
@@ -281,8 +281,31 @@ public sealed class RaftClient : IDisposable
 
             var request = new TakeSnapshotRequest(first.LastApplied);
             status = await StatusAsync(request, contactPoint, cancellationToken).ConfigureAwait(false);
-            await System.PollDelayAsync(SnapshotPollInterval, cancellationToken).ConfigureAwait(false);
+            await System.PollDelayAsync(PollInterval, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// Forms a new cluster, as <c>akkaraft form</c> does. Servers without data wait for this, unless all members are on loopback. All
+    /// members must be running. Call it when an operator asks for it, and never at each start: that would replace lost data with an empty
+    /// cluster. It needs a member's certificate.
+    /// </summary>
+    /// <param name="contactPoint">The address of any member.</param>
+    /// <param name="cancellationToken">Cancels the wait. The order then ends within seconds.</param>
+    /// <returns>False if the cluster already exists. Nothing is changed then.</returns>
+    /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
+    /// <exception cref="InvalidOperationException">The server refuses, for example because it is waiting to be added.</exception>
+    /// <exception cref="TimeoutException">The cluster was not formed within the client's timeout. The message says why.</exception>
+    public async Task<bool> FormClusterAsync(string contactPoint, CancellationToken cancellationToken = default)
+    {
+        var before = await StatusAsync(contactPoint, withDigest: false, cancellationToken).ConfigureAwait(false);
+        if (before.KnowsOfCluster)
+        {
+            return false;
+        }
+
+        var status = await FormClusterWithoutAsync(contactPoint, [], cancellationToken).ConfigureAwait(false);
+        return status.History != 0 ? true : throw new TimeoutException(FormationText.NotFormed(status));
     }
 
     /// <summary>
@@ -292,12 +315,27 @@ public sealed class RaftClient : IDisposable
     /// <param name="contactPoint">The address of a member. The call has no effect if that member is already in a cluster.</param>
     /// <param name="absent">The members to leave out.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The server's status; it has a <see cref="RaftStatus.History"/> once the cluster is formed.</returns>
+    /// <returns>The server's status. It has a <see cref="RaftStatus.History"/> if the cluster formed within the client's timeout.</returns>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
     /// <exception cref="InvalidOperationException">Another member has data, or an absent server is running or not a member.</exception>
-    public Task<RaftStatus> FormClusterWithoutAsync(
-        string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
-        StatusAsync(new FormClusterRequest([.. absent]), contactPoint, cancellationToken);
+    public async Task<RaftStatus> FormClusterWithoutAsync(
+        string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default)
+    {
+        var order = new FormClusterRequest([.. absent]);
+        var status = await StatusAsync(order, contactPoint, cancellationToken).ConfigureAwait(false);
+
+        // The order ends soon after its last repetition, so it cannot form a cluster when nobody is waiting for that.
+        for (var waited = TimeSpan.Zero; status.History == 0 && waited < _settings.Timeout; waited += PollInterval)
+        {
+            await System.PollDelayAsync(PollInterval, cancellationToken).ConfigureAwait(false);
+            var answer = (await CallAsync(order, cancellationToken, contactPoint).ConfigureAwait(false)).Status!;
+
+            // The server may hear of the new cluster before it has joined it, and refuses the order meanwhile.
+            status = answer.Status.KnowsOfCluster ? answer.Status : StatusIn(answer);
+        }
+
+        return status;
+    }
 
     /// <summary>Writes a consistent backup that includes every command committed before the call. The cluster stays available.</summary>
     /// <param name="target">Receives the backup, in the snapshot file format.</param>
@@ -383,14 +421,11 @@ public sealed class RaftClient : IDisposable
     private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)
     {
         var outcome = await CallAsync(request, cancellationToken, contactPoint).ConfigureAwait(false);
-        var answer = outcome.Status!;
-        if (answer.Refusal is not null)
-        {
-            throw new InvalidOperationException($"{answer.Status.Server} refused: {answer.Refusal}.");
-        }
-
-        return answer.Status;
+        return StatusIn(outcome.Status!);
     }
+
+    private static RaftStatus StatusIn(StatusAnswer answer) =>
+        answer.Refusal is null ? answer.Status : throw new InvalidOperationException($"{answer.Status.Server} refused: {answer.Refusal}.");
 
     private string? WhyTooLarge(Command payload) => payload.Data.Length <= _settings.MaxCommandBytes
         ? null

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
@@ -18,6 +19,9 @@ public sealed record RaftMember(ServerId Id, string Address)
     internal string ServerPath => ContactPath + "/server";
 
     internal Address Node => ActorPath.Parse(ContactPath).Address;
+
+    /// <summary>Whether the address is known, and names a host other than loopback.</summary>
+    internal bool IsBeyondLoopback => Address.Length > 0 && NodeAddress.IsBeyondLoopback(Node);
 
     internal static string AddressIn(Address system, string path) => path == UsualPath ? $"{system}" : $"{system}{path}";
 }

@@ -51,7 +51,7 @@ public sealed record RaftServerOptions : IJournalOptions
 
     /// <summary>
     /// The path of a backup to start from. It is used only if this server has never run. Set it on one host; the others start empty and
-    /// receive the data from it.
+    /// receive the data from it. Unless all members are on loopback, the cluster then waits for <c>akkaraft form</c>.
     /// </summary>
     public string? RestoreFrom { get; set; }
 

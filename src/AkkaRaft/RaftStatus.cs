@@ -67,6 +67,9 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>What the server is waiting for before it can form or join a cluster; null once it has done so.</summary>
     public FormationStatus? Formation { get; init; }
 
+    /// <summary>Whether the server belongs to a cluster, or has no data and has found one.</summary>
+    internal bool KnowsOfCluster => History != 0 || (Formation is { Found.Count: > 0 } waiting && !waiting.Restored.Contains(Server));
+
     /// <summary>Members that lost their data. They do not count toward a quorum until they are readmitted and have caught up.</summary>
     public IReadOnlyList<ServerId> MembersWithoutData { get; init; } = [];
 

@@ -13,6 +13,7 @@ public class FormationTests
     private const long New = 500;
 
     private static readonly ServerId[] Three = [S1, S2, S3];
+    private static readonly ProtocolOptions NeedsOrder = Settings with { NeedsOrderToForm = true };
 
     [Fact]
     public void A_single_server_forms_its_cluster_at_once_and_leads_it()
@@ -196,7 +197,7 @@ public class FormationTests
         cluster.RunFor(TimeSpan.FromSeconds(5));
         Assert.Empty(cluster.Leaders());
 
-        cluster.FormWithout(S2, S3);
+        cluster.Form(S2, S3);
         cluster.RunFor(TimeSpan.FromSeconds(1));
         Assert.Equal("voters {s1, s2}, learners {s3}, to be promoted {s3}", cluster[S1].Configuration.ToString());
         cluster.Restart(S3);
@@ -225,8 +226,8 @@ public class FormationTests
         var scene = Founder(Members(3));
         Confirm(scene, S3, 30);
 
-        Assert.Equal("s3 is responding, so the cluster can be formed with it", scene.Server.WhyNotFormWithout([S3]));
-        Assert.Equal("specify one or more members other than s1: s2, s3", scene.Server.WhyNotFormWithout([S4]));
+        Assert.Equal("s3 is responding, so the cluster can be formed with it", scene.Server.WhyNotForm([S3]));
+        Assert.Equal("specify one or more members other than s1: s2, s3", scene.Server.WhyNotForm([S4]));
         scene.Step(new FormCluster(scene.Now, [S3])).ShouldBe();
     }
 
@@ -315,6 +316,169 @@ public class FormationTests
         scene.Receive(new AppendEntries(S3, S1, T(9), I(0), T(0), LogOfTerms(9), I(1), 1), incarnation: 30, history: 7).ShouldBe();
 
         Assert.Equal((0, I(2)), (scene.Server.History, scene.Server.LastLogIndex));
+    }
+
+    [Fact]
+    public void Empty_servers_that_need_an_order_wait_for_it_and_say_so()
+    {
+        var cluster = WaitingCluster();
+
+        Assert.All(cluster.Servers, server => Assert.True(server is { History: 0, Formation.NeedsOperator: true }));
+    }
+
+    [Theory]
+    [InlineData("s1")]
+    [InlineData("s3")]
+    public void An_order_to_any_member_forms_the_cluster(string contact)
+    {
+        var cluster = WaitingCluster();
+
+        cluster.Form(new ServerId(contact));
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        Assert.Single(cluster.Leaders());
+        Assert.All(cluster.Servers, server => Assert.Equal("voters {s1, s2, s3}", server.Configuration.ToString()));
+    }
+
+    [Fact]
+    public void A_single_server_that_needs_an_order_waits_for_it()
+    {
+        var scene = new Scene(new PersistentState(), NeedsOrder, Members(1), incarnation: 10, newHistory: New);
+        scene.ElectionTimeout();
+        Assert.True(scene.Server.Formation!.NeedsOperator);
+
+        scene.Step(new FormCluster(scene.Now, []));
+
+        Assert.Equal(New, scene.Server.History);
+    }
+
+    [Fact]
+    public void One_member_that_needs_an_order_makes_the_founder_wait()
+    {
+        var scene = Founder(Members(3));
+        Confirm(scene, S2, 20);
+
+        scene.Receive(new JoinRequest(S3, S1, T(0), Three, [], 10, I(0)) { NeedsOrder = true }, incarnation: 30);
+
+        Assert.True(scene.Server.Formation!.NeedsOperator);
+    }
+
+    [Fact]
+    public void An_order_forms_nothing_while_a_member_is_silent_nor_when_that_member_starts_later()
+    {
+        var cluster = WaitingCluster();
+        cluster.Crash(S3);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        cluster.Form(S2);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        cluster.Restart(S3);
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.All(cluster.Servers, server => Assert.True(server is { History: 0, Formation.NeedsOperator: true }));
+    }
+
+    [Fact]
+    public void An_order_does_not_hold_for_another_data_directory_of_the_founder()
+    {
+        var scene = new Scene(new PersistentState(), NeedsOrder, Members(3), incarnation: 10);
+        Confirm(scene, S2, 20, restored: 5);
+        Assert.All(scene.Step(new FormCluster(scene.Now, [])).Sent<JoinRequest>(), request => Assert.True(request.HasOrder));
+
+        Assert.False(Assert.Single(Confirm(scene, S2, 21, restored: 5).Sent<JoinRequest>()).HasOrder);
+    }
+
+    [Fact]
+    public void An_order_is_refused_while_a_member_has_data()
+    {
+        var scene = new Scene(new PersistentState(), NeedsOrder, Members(3), incarnation: 10, newHistory: New);
+        Confirm(scene, S2, 20);
+        scene.Receive(new JoinReply(S3, S1, T(4), Members(3), I(0)), incarnation: 30, history: 7);
+        Assert.False(scene.Server.Formation!.NeedsOperator);
+
+        scene.Step(new FormCluster(scene.Now, [])).ShouldBe();
+        Confirm(scene, S3, 31);
+
+        Assert.Equal(0, scene.Server.History);
+    }
+
+    [Fact]
+    public void An_order_to_do_without_a_member_is_an_order_to_form()
+    {
+        var cluster = WaitingCluster();
+        cluster.Crash(S3);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        cluster.Form(S2, S3);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        Assert.Equal("voters {s1, s2}, learners {s3}, to be promoted {s3}", cluster[S1].Configuration.ToString());
+    }
+
+    [Fact]
+    public void A_member_that_an_earlier_order_has_left_out_must_answer_again()
+    {
+        var scene = new Scene(new PersistentState(), NeedsOrder, Members(3), incarnation: 10, newHistory: New);
+        scene.Step(new FormCluster(scene.Now, [S3]));
+        Assert.Equal([S2], scene.Server.Formation!.Unresponsive);
+
+        scene.Pass(2000);
+        scene.ElectionTimeout();
+
+        Assert.Equal([S2, S3], scene.Server.Formation!.Unresponsive);
+    }
+
+    [Fact]
+    public void A_cluster_that_exists_restarts_and_takes_an_emptied_member_back_without_an_order()
+    {
+        var cluster = WaitingCluster();
+        cluster.Form(S1);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        var history = cluster[S1].History;
+
+        Array.ForEach(Three, cluster.Crash);
+        cluster.Restart(S2);
+        cluster.Restart(S3);
+        cluster.StartNew(S1, incarnation: 11, Members(3));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.Single(cluster.Leaders());
+        Assert.All(cluster.Servers, server => Assert.Equal(history, server.History));
+    }
+
+    [Fact]
+    public void A_cluster_that_was_formed_on_an_order_needs_another_after_losing_all_disks()
+    {
+        var cluster = WaitingCluster();
+        cluster.Form(S1);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        Array.ForEach(Three, server => cluster.StartNew(server, incarnation: 100 + server.Value[1], Members(3)));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.All(cluster.Servers, server => Assert.True(server is { History: 0, Formation.NeedsOperator: true }));
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, New)]
+    public void Only_the_holder_of_restored_data_says_whether_they_need_an_order(bool needsOrder, long history)
+    {
+        var restored = new ClusterConfiguration([S1], [], [S2, S3], [], [S2, S3]);
+        var scene = new Scene(DiskOf(restored, history: 0), needsOrder ? NeedsOrder : Settings, Members(3), incarnation: 10, New);
+
+        scene.Receive(new JoinRequest(S2, S1, T(0), Three, [], 10, I(0)) { NeedsOrder = true }, incarnation: 20);
+        scene.Receive(new JoinRequest(S3, S1, T(0), Three, [], 10, I(0)) { NeedsOrder = true }, incarnation: 30);
+
+        Assert.Equal(history, scene.Server.History);
+    }
+
+    private static ScriptedCluster WaitingCluster()
+    {
+        var options = new ProtocolOptions { NeedsOrderToForm = true };
+        var cluster = new ScriptedCluster(3, _ => options, incarnations: id => 10 * (id.Value[1] - '0'), isNew: true);
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        return cluster;
     }
 
     private static PersistentState DiskOf(ClusterConfiguration initial, long history)

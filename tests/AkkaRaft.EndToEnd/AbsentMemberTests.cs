@@ -26,7 +26,7 @@ public sealed class AbsentMemberTests
         await LineAsync("node1 term 0: is waiting for node3 to start");
 
         var formed = await RunAsync(cluster, "form", "--without", "node3", "--json");
-        Assert.Equal("""{"cluster":"end-to-end","without":["node3"]}""", formed.Trim());
+        Assert.Equal("""{"cluster":"end-to-end","formed":true,"without":["node3"]}""", formed.Trim());
         await cluster.SetAsync("k", "kept");
         cluster.StartNode(2);
 

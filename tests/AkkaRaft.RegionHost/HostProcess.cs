@@ -69,7 +69,7 @@ public sealed class HostProcess : IDisposable
     public void Dispose() => Process.Dispose();
 
     /// <summary>The copy next to the caller lacks the assemblies that the caller gets from ASP.NET Core.</summary>
-    private static string ProgramPath()
+    public static string ProgramPath()
     {
         var framework = new DirectoryInfo(AppContext.BaseDirectory);
         var name = typeof(HostProcess).Assembly.GetName().Name!;

@@ -18,18 +18,19 @@ public static class Hosts
 {
     public const string SystemName = "counters";
     public const string RegionName = "counters";
+    public const string Loopback = "127.0.0.1";
 
-    public static string AddressOf(int port, string system = SystemName) => $"akka.tcp://{system}@127.0.0.1:{port}";
+    public static string AddressOf(int port, string system = SystemName, string host = Loopback) => $"akka.tcp://{system}@{host}:{port}";
 
     internal static IHost Build(HostSettings settings)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var extractor = HashCodeMessageExtractor.Create(settings.Groups, _ => null);
-        string[] seeds = [.. settings.Seeds.Select(port => AddressOf(port, settings.SystemName))];
+        string[] seeds = [.. settings.Seeds.Select(port => AddressOf(port, settings.SystemName, settings.Host))];
         builder.Services.AddAkka(settings.SystemName, akka =>
         {
             akka.AddHocon(ConfigurationFactory.ParseString(settings.Hocon), HoconAddMode.Prepend)
-                .WithRemoting("127.0.0.1", settings.Port);
+                .WithRemoting(settings.Host, settings.Port);
             if (settings.IsProxy)
             {
                 akka.WithRaftRegionProxy<Counter>(RegionName, extractor, proxy => Array.ForEach(seeds, proxy.ContactPoints.Add));

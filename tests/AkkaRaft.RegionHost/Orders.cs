@@ -24,6 +24,9 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 
     public string Hocon { get; init; } = "";
 
+    /// <summary>The name or address at which all hosts listen and reach each other.</summary>
+    public string Host { get; init; } = Hosts.Loopback;
+
     public string SystemName { get; init; } = Hosts.SystemName;
 
     /// <summary>The point at which the process kills itself, such as <c>after-write:2</c>, or null.</summary>

@@ -245,6 +245,6 @@ internal sealed class ProtocolView(
     /// <inheritdoc cref="ServerState.WhyNotForward" />
     public Rejection? WhyNotForward(bool forwarded) => state.WhyNotForward(forwarded);
 
-    /// <summary>Why a new cluster cannot be formed without some members (<see cref="FormCluster"/>), or null if it can.</summary>
-    public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => formation.WhyNotWithout(absent);
+    /// <summary>Why a new cluster cannot be formed on an order (<see cref="FormCluster"/>), or null if it can.</summary>
+    public string? WhyNotForm(IReadOnlyList<ServerId> absent) => formation.WhyNotForm(absent);
 }

@@ -172,8 +172,8 @@ internal sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput
 internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
 /// <summary>
-/// An operator forms a new cluster without some members, which join later. Ignored if <see cref="ProtocolView.WhyNotFormWithout"/> returns
-/// a reason.
+/// An operator's order to form a new cluster. The absent members, if there are any, join later. Ignored if
+/// <see cref="ProtocolView.WhyNotForm"/> returns a reason.
 /// </summary>
 internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
 

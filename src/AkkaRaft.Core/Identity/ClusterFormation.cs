@@ -13,6 +13,7 @@ namespace AkkaRaft.Core.Identity;
 /// <remarks>
 /// Only one history can start among the configured members: each confirms one founder, and a member with a history confirms none. But the
 /// list may be outdated, because a cluster can grow. So a server first listens, and a message from any server with a history blocks it.
+/// All of that proves nothing if every member has lost its data, so the founder may also need an operator's order. Any member can take it.
 /// </remarks>
 internal sealed class ClusterFormation(ServerState state, ServerIdentity identity, IReadOnlyList<ServerId> members)
 {
@@ -22,6 +23,8 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     private readonly Dictionary<ServerId, Confirmation> _confirmations = [];
     private readonly Dictionary<ServerId, HistoryFound> _found = [];
     private IReadOnlyList<ServerId> _absent = [];
+    private TimeSpan _orderEndsAt;
+    private long _orderedFounder;
 
     private FormationStatus? _reported;
 
@@ -37,6 +40,18 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     private TimeSpan ListensUntil => state.Term.StartedAt + state.Options.ListenBeforeForming;
 
+    /// <summary>How long a member's answer or an operator's order counts. Both are repeated for as long as they hold.</summary>
+    private TimeSpan Validity => 2 * state.Options.ElectionTimeoutMax;
+
+    /// <summary>Whether this server has an order. It names one data directory as the founder, so it cannot form two clusters.</summary>
+    private bool HasOrder => state.Now < _orderEndsAt && _orderedFounder == FounderIncarnation;
+
+    /// <summary>The members that an operator has excluded here. A server that needs an order forgets them with that order.</summary>
+    private IReadOnlyList<ServerId> Absent => state.Now < _orderEndsAt || !state.Options.NeedsOrderToForm ? _absent : [];
+
+    /// <summary>Whether an order is needed, and no member has one. With restored data, only its holder knows who asked for that.</summary>
+    private bool NeedsOperator => (Restored.Any() ? Restored : Participants).Any(NeedsOrder) && !Participants.Any(IsOrdered);
+
     /// <summary>The members that must confirm the founder: all except the unresponsive ones that an operator has excluded.</summary>
     private IEnumerable<ServerId> Participants
     {
@@ -44,7 +59,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         {
             var absent = _confirmations.Where(pair => IsConfirmed(pair.Key))
                 .SelectMany(pair => pair.Value.Request.Absent)
-                .Concat(_absent)
+                .Concat(Absent)
                 .Where(member => member != state.Id && !IsConfirmed(member))
                 .ToHashSet();
             return members.Where(member => !absent.Contains(member));
@@ -75,7 +90,10 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
             [.. Participants.Where(member => member != state.Id && !IsConfirmed(member) && !_found.ContainsKey(member))],
             [.. Participants.Where(member => IsConfirmed(member) && !Agrees(_confirmations[member].Request))],
             [.. Restored],
-            [.. _found.Values.OrderBy(found => found.Member)]);
+            [.. _found.Values.OrderBy(found => found.Member)])
+        {
+            NeedsOperator = NeedsOperator && _found.Count == 0,
+        };
     }
 
     /// <summary>Polls the members. Returns false if this server is not forming a cluster.</summary>
@@ -101,14 +119,16 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     public void OnFormCluster(FormCluster form)
     {
-        if (WhyNotWithout(form.Absent) is null)
+        if (WhyNotForm(form.Absent) is null)
         {
             _absent = form.Absent;
+            _orderEndsAt = state.Now + Validity;
+            _orderedFounder = FounderIncarnation;
             Continue();
         }
     }
 
-    public string? WhyNotWithout(IReadOnlyList<ServerId> absent)
+    public string? WhyNotForm(IReadOnlyList<ServerId> absent)
     {
         if (!IsWaiting)
         {
@@ -120,7 +140,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
             return $"{found.Member} has the cluster's data, and a new cluster would start without it";
         }
 
-        if (absent.Count == 0 || absent.Except(members).Any() || absent.Contains(state.Id) || !members.Except(absent).Any())
+        if (absent.Except(members).Any() || absent.Contains(state.Id) || !members.Except(absent).Any())
         {
             return $"specify one or more members other than {state.Id}: {string.Join(", ", members.Where(member => member != state.Id))}";
         }
@@ -230,13 +250,22 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         }
     }
 
-    private bool IsConfirmed(ServerId member) =>
-        _confirmations.TryGetValue(member, out var latest) && state.Now - latest.At <= 2 * state.Options.ElectionTimeoutMax;
+    private bool IsConfirmed(ServerId member) => _confirmations.TryGetValue(member, out var latest) && state.Now - latest.At <= Validity;
+
+    private bool NeedsOrder(ServerId member) =>
+        member == state.Id ? state.Options.NeedsOrderToForm : _confirmations.GetValueOrDefault(member).Request is { NeedsOrder: true };
+
+    private bool IsOrdered(ServerId member) =>
+        member == state.Id ? HasOrder : IsConfirmed(member) && _confirmations[member].Request.HasOrder;
 
     private bool Agrees(JoinRequest request) => request.Members.SequenceEqual(members);
 
     private void Ask(ServerId member) => state.Post(new JoinRequest(
-        state.Id, member, state.CurrentTerm, members, _absent, KnowsOfNoCluster ? FounderIncarnation : 0, state.Log.LastIndex));
+        state.Id, member, state.CurrentTerm, members, Absent, KnowsOfNoCluster ? FounderIncarnation : 0, state.Log.LastIndex)
+    {
+        NeedsOrder = state.Options.NeedsOrderToForm,
+        HasOrder = HasOrder,
+    });
 
     private void BeginIfConfirmed()
     {
@@ -244,7 +273,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         var confirmed = 1 + participants.Count(member => IsConfirmed(member) && HasConfirmed(_confirmations[member].Request));
 
         // A majority is not enough: a silent member may have the only copy of the data.
-        if (Founder != state.Id || !KnowsOfNoCluster || confirmed != participants.Count)
+        if (Founder != state.Id || !KnowsOfNoCluster || confirmed != participants.Count || NeedsOperator)
         {
             return;
         }

@@ -13,10 +13,20 @@ public sealed record FormationStatus(
     IReadOnlyList<ServerId> Restored,
     IReadOnlyList<HistoryFound> Found)
 {
+    /// <summary>Whether the cluster forms only when an operator says so, and none has.</summary>
+    public bool NeedsOperator { get; init; }
+
+    /// <summary>The absolute path of the server's data directory; empty if it has none.</summary>
+    public string DataDirectory { get; init; } = "";
+
+    /// <summary>The backup that the server has restored at its start, and would form the cluster from; otherwise empty.</summary>
+    public string Backup { get; init; } = "";
+
     /// <summary>Compares by content.</summary>
     public bool Equals(FormationStatus? other) =>
         other is not null && Unresponsive.SequenceEqual(other.Unresponsive) && Disagreeing.SequenceEqual(other.Disagreeing)
-        && Restored.SequenceEqual(other.Restored) && Found.SequenceEqual(other.Found);
+        && Restored.SequenceEqual(other.Restored) && Found.SequenceEqual(other.Found)
+        && NeedsOperator == other.NeedsOperator && DataDirectory == other.DataDirectory && Backup == other.Backup;
 
     /// <inheritdoc />
     public override int GetHashCode() => HashCode.Combine(Unresponsive.Count, Disagreeing.Count, Restored.Count, Found.Count);

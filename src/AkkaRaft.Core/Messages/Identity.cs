@@ -48,7 +48,14 @@ public sealed record JoinRequest(
     IReadOnlyList<ServerId> Absent,
     long FounderIncarnation,
     LogIndex LastLogIndex)
-    : RaftMessage(From, To, Term);
+    : RaftMessage(From, To, Term)
+{
+    /// <summary>Whether the sender may begin a history only on an operator's order.</summary>
+    public bool NeedsOrder { get; init; }
+
+    /// <summary>Whether the sender has such an order. It is passed on only by the server that got it, so it ends there.</summary>
+    public bool HasOrder { get; init; }
+}
 
 /// <summary>Reports the sender's history, in reply to a <see cref="JoinRequest"/> or to a message from another history.</summary>
 /// <param name="From">A server of that history.</param>

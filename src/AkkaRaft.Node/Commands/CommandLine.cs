@@ -82,7 +82,7 @@ internal static class CommandLine
             GroupsCommand.Create(),
             LogCommand.Create(),
             EndpointCommand.Create(),
-            AdministrationCommands.CreateForm(),
+            FormCommand.Create(),
             MemberCommand.Create(),
             AdministrationCommands.CreateTransfer(),
             AdministrationCommands.CreateSkip(),

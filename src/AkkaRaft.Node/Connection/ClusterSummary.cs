@@ -10,6 +10,8 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 
     public bool IsForming { get; private init; }
 
+    public bool NeedsOperator { get; private init; }
+
     /// <summary>The running members that keep the others waiting. They have <c>join = on</c>, or have repaired themselves.</summary>
     public string WaitingToBeAdded { get; private init; } = "";
 
@@ -40,6 +42,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         return new ClusterSummary(best.ClusterId, leader?.Server, best.Term, voters.Count, answering.Count())
         {
             IsForming = up.TrueForAll(status => status.History == 0),
+            NeedsOperator = up.Exists(status => status.Formation is { NeedsOperator: true }),
             WaitingToBeAdded = string.Join(", ", WaitingToBeAddedIn(up)),
             CutOff = CutOffOf(up),
             HasMovedMembers = up.Exists(status => status.Problems.Any(problem => problem.Kind == ProblemKind.AddressChanged)),
@@ -57,6 +60,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
             { IsForming: true, WaitingToBeAdded.Length: > 0 } =>
                 "not formed yet, because a member that is waiting to be added confirms no new cluster."
                 + $" To form one, restart {WaitingToBeAdded} with empty data directories and akka-raft.join = off.",
+            { IsForming: true, NeedsOperator: true } => "not formed yet. Its members are waiting for an operator to form it.",
             { IsForming: true } => "not formed yet. All members have to start first.",
             { HasQuorum: false } => $"no quorum. {answer}, and {Majority} are needed: writes wait.",
             { Leader: { } leader } => $"{leader} leads in term {Term}, {answer}.{rate}",

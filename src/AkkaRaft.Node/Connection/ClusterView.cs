@@ -43,14 +43,20 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             .MaxBy(report => (report.Status!.Role == RaftRole.Leader, report.Status.LastLogIndex));
     }
 
-    /// <summary>Picks a contact that belongs to a cluster, or else one that is waiting to form one.</summary>
-    public async Task<NodeReport> FounderAsync() =>
-        await PollAsync(
-            () => _reports.FirstOrDefault(report => report.Status is { History: not 0 })
-                ?? _reports.FirstOrDefault(report => contacts.Contains(report.Contact) && report.Status is { Formation: not null }),
-            Stopwatch.StartNew(),
-            CancellationToken.None)
-        ?? throw _reports.Failure($"No node is waiting to form a cluster; tried {string.Join(", ", contacts)}.");
+    /// <summary>Picks a node that belongs to a cluster, or else a contact that is waiting to form one.</summary>
+    /// <remarks>A contact with restored data comes first. If a cluster prevents that restore, the operator must learn of it.</remarks>
+    public async Task<NodeReport> FounderAsync()
+    {
+        return await PollAsync(Best, Stopwatch.StartNew(), CancellationToken.None)
+            ?? throw _reports.Failure($"No node is waiting to form a cluster; tried {string.Join(", ", contacts)}.");
+
+        NodeReport? Best() => Waiting().FirstOrDefault(report => report.Status!.Formation!.Restored.Contains(report.Status.Server))
+            ?? _reports.FirstOrDefault(report => report.Status is { History: not 0 })
+            ?? Waiting().FirstOrDefault();
+
+        IEnumerable<NodeReport> Waiting() =>
+            _reports.Where(report => contacts.Contains(report.Contact) && report.Status is { Formation: not null });
+    }
 
     /// <summary>Changes the membership. If the outcome is unknown, checks the leader's status and retries if necessary.</summary>
     public async Task ChangeAsync(MemberChange change, CancellationToken cancellation = default)

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Decisions;
@@ -8,6 +9,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <summary>
 /// Forms a region once. Akka.Cluster remembers nothing after a full restart, so its first view proves nothing. Instead, every member must
 /// answer that it has no region, and all must name the same nodes. One node with data is enough to prevent a second region.
+/// Beyond loopback, the region also needs an operator's order, because all its nodes may have been started in the wrong place.
 /// </summary>
 /// <param name="name">The region's name.</param>
 /// <param name="self">This node.</param>
@@ -23,6 +25,17 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
 
     private readonly SortedSet<string> _withRegion = new(StringComparer.Ordinal);
     private bool _hasAgreed;
+    private TimeSpan _orderEndsAt;
+    private ulong _orderedView;
+
+    /// <summary>The node's data directory, which shows an operator whether the node runs in the wrong place.</summary>
+    public string Directory { get; init; } = "";
+
+    /// <summary>The path of the backup that this node has restored, or null.</summary>
+    public string? Backup { get; init; }
+
+    /// <summary>Whether only an operator's order is missing.</summary>
+    public bool NeedsOperator { get; private set; }
 
     /// <summary>A hash of the region that this node would form; 0 if it would form none.</summary>
     public ulong View { get; private set; }
@@ -35,6 +48,23 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     /// <inheritdoc cref="RegionStatus.IsUnformed" />
     /// <remarks>Once this node has agreed to a formation, a node with a region is just its founder.</remarks>
     public bool IsUnformed(TimeSpan now) => !joins && !self.HasBackup && now >= listensUntil && (_withRegion.Count == 0 || _hasAgreed);
+
+    /// <summary>Whether this node has an order. It holds only for the nodes that it was given for, so it cannot form two regions.</summary>
+    public bool HasOrder(TimeSpan now) => now < _orderEndsAt && _orderedView == View;
+
+    /// <summary>Takes an operator's order, unless something else prevents the region. The operator repeats it while waiting.</summary>
+    /// <param name="endsAt">When the order ends, on a monotonic clock.</param>
+    public bool TryTakeOrder(TimeSpan endsAt)
+    {
+        if (View == 0)
+        {
+            return false;
+        }
+
+        _orderedView = View;
+        _orderEndsAt = endsAt;
+        return true;
+    }
 
     /// <summary>Why a node with a restored backup accepts no placement from others. Joining them would discard the backup.</summary>
     public static string WhyNotJoin(string address) =>
@@ -66,6 +96,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     public PlacementMap? TryForm(IReadOnlyList<FormingNode> others, IEnumerable<string> members, TimeSpan now, long history)
     {
         View = 0;
+        NeedsOperator = false;
         List<FormingNode> nodes = [.. others.Append(self).OrderBy(node => node.Id.Value)];
         ConfigurationError = _withRegion.Count == 0 ? ConfigurationErrorIn(nodes) : null;
         var obstacle = WhyNot(nodes, [.. members.Except(others.Select(node => node.Address))], now);
@@ -80,6 +111,14 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         View = XxHash64.HashToUInt64(Encoding.ASCII.GetBytes(described)) | 1;
         _hasAgreed = true;
         var undecided = others.Where(node => node.View != View).Select(node => node.Address).ToList();
+        var isOrdered = HasOrder(now) || others.Any(node => node.HasOrder);
+        if (undecided.Count == 0 && !isOrdered && nodes.Exists(node => node.IsBeyondLoopback))
+        {
+            NeedsOperator = true;
+            WaitReason = $"the region '{name}' is not formed yet: {WaitsForOperator(restorer)}";
+            return null;
+        }
+
         WaitReason = undecided.Count == 0
             ? $"the region '{name}' is being formed"
             : $"the region '{name}' is not formed yet: it waits for {string.Join(", ", undecided)}, whose status says why";
@@ -96,6 +135,23 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
             Format = format,
             FirstFormat = format,
         };
+    }
+
+    private string WaitsForOperator(FormingNode? restorer)
+    {
+        const string waits = "is waiting for an operator to form the region";
+        var form = OperatorCommands.At(self.Address).Quote($"form --region {name}");
+        if (restorer == self)
+        {
+            return $"this node has restored the backup {Backup} in {Directory}, and {waits}. To go back to that backup, run {form}. If you"
+                + $" have not asked for a restore, unset {Options}.RestoreFrom, move that directory aside, and start the node again";
+        }
+
+        var advice = restorer is null
+            ? $"If the region is new, run {form}. If it has run before, start its nodes on their data directories instead, or restore a"
+                + " backup"
+            : $"To go back to the backup that {restorer.Address} has restored, run {form}";
+        return $"this node has no data in {Directory}, and {waits}. {advice}";
     }
 
     private string? ConfigurationErrorIn(List<FormingNode> nodes)
@@ -136,7 +192,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
             return ConfigurationError;
         }
 
-        // Join prevents an empty region that nobody has asked for. An operator has asked for a restore.
+        // Join prevents only an empty region. The node with a backup needs the others to restore it.
         if (joins && !nodes.Exists(node => node.HasBackup))
         {
             return waits;
@@ -163,6 +219,12 @@ internal sealed record FormingNode(NodeId Id, string Address, int Groups, bool H
 {
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View { get; init; }
+
+    /// <summary>Whether its address names a host other than loopback.</summary>
+    public bool IsBeyondLoopback { get; init; }
+
+    /// <inheritdoc cref="RegionFormation.HasOrder" />
+    public bool HasOrder { get; init; }
 
     /// <inheritdoc cref="KnownNode.LatestFormat" />
     public int LatestFormat { get; init; } = ClusterFormat.Base;

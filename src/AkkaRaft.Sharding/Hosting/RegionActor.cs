@@ -161,7 +161,7 @@ internal sealed class RegionActor : ReceiveActor
             return;
         }
 
-        if (request.NodeToRemove.Length > 0 || request.LostNodes.Count > 0)
+        if (request.NodeToRemove.Length > 0 || request.LostNodes.Count > 0 || request.Forms)
         {
             LogAct(request);
         }
@@ -357,6 +357,7 @@ internal sealed class RegionActor : ReceiveActor
     private async Task<RegionAnswer> AnswerAsync(RegionRequest request)
     {
         string? refusal = null;
+        var hasOrder = false;
         RegionRecoverySummary recovery = new([], []);
         try
         {
@@ -367,6 +368,10 @@ internal sealed class RegionActor : ReceiveActor
             else if (request.LostNodes.Count > 0)
             {
                 recovery = await _region.RecoverAsync(request.LostNodes).ConfigureAwait(false);
+            }
+            else if (request.Forms)
+            {
+                hasOrder = await _region.OrderFormationAsync(CancellationToken.None).ConfigureAwait(false);
             }
         }
         catch (Exception cause) when (cause is InvalidOperationException or RaftRequestException or TimeoutException)
@@ -379,6 +384,7 @@ internal sealed class RegionActor : ReceiveActor
         {
             Recovered = recovery.Recovered,
             StillDown = recovery.StillDown,
+            HasOrder = hasOrder,
             OtherRegions = [.. HostedRegions.Of(_region.ActorSystem).Keys.Except([_region.Name])],
         };
     }

@@ -100,7 +100,7 @@ internal static class RegionData
         if (map is null && !wasRepaired)
         {
             var restore = new RegionRestore(system, setup, streams.Except([IdentityStream]).ToHashSet());
-            setup = setup with { HasBackup = await restore.RunAsync().ConfigureAwait(false) };
+            setup = setup with { Backup = await restore.RunAsync().ConfigureAwait(false) };
             streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
         }
         else if (backup is not null)

@@ -32,17 +32,17 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         File.Exists(MarkIn(directory)) && (!DirectoryIdentity.ExistsIn(directory) || DirectoryIdentity.Read(directory).History == 0);
 
     /// <summary>
-    /// Restores the backup if the options name one, and returns whether the node now holds a complete restore. If not, the node is empty.
+    /// Restores the backup if the options name one. Returns the path of the backup that the node holds, or null if the node is empty.
     /// </summary>
     /// <exception cref="RaftConfigurationException">The backup is unusable, or the directory holds groups of another.</exception>
-    public async Task<bool> RunAsync()
+    public async Task<string?> RunAsync()
     {
         // If an attempt failed before its first group, any backup may follow it.
         var earlier = streams.Count > 0 ? ReadMark(setup.Directory) : null;
         if (setup.Options.RestoreFrom is not { } option)
         {
             RequireUsable(earlier, wanted: null);
-            return earlier is not null;
+            return earlier?.Backup;
         }
 
         var path = Path.GetFullPath(option);
@@ -57,7 +57,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         }
 
         Report(region, path);
-        return true;
+        return path;
     }
 
     private static RaftConfigurationException Refusal(string path, string why, Exception? cause = null) =>

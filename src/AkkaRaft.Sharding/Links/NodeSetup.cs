@@ -38,8 +38,10 @@ internal sealed record NodeSetup : LinkSetup
     /// <summary>The replicas that have records or a folder here, by their streams. The placement may have dropped some.</summary>
     public IReadOnlyList<string> Stored { get; init; } = [];
 
-    /// <summary>Whether this node holds a restored backup that no region uses yet.</summary>
-    public bool HasBackup { get; init; }
+    /// <summary>The path of the backup that this node has restored, if no region uses it yet; otherwise null.</summary>
+    public string? Backup { get; init; }
+
+    public bool HasBackup => Backup is not null;
 
     /// <summary>Whether a node without a placement only waits for an existing region, or for one that another node restores.</summary>
     public bool Joins { get; init; }

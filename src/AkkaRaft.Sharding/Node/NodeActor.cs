@@ -95,6 +95,7 @@ internal sealed class NodeActor : LinkActor
 
         // From the host.
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
+        Receive<FormRegion>(_ => Sender.Tell(_core.Maps.Latest is null && _admission.TryTakeOrder()));
         Receive<IsReady>(_ => Sender.Tell(Serving is { } map && _condition.IsReady(map)));
         Receive<GetCondition>(_ => Sender.Tell(Serving is { } map ? _condition.Describe(map) : ConditionWhileWaiting()));
         Receive<BackupEnded>(ended => _condition.Problems.Update(ProblemKind.BackupsFail, ended.Failure));
@@ -262,6 +263,7 @@ internal sealed class NodeActor : LinkActor
         if (_core.Maps.Latest is null)
         {
             heartbeat.View = _admission.View;
+            heartbeat.HasOrder = _admission.HasOrder;
             heartbeat.HasBackup = _setup.HasBackup;
             heartbeat.SampleGroups.AddRange(_setup.SampleGroups);
         }
@@ -357,6 +359,11 @@ internal sealed class NodeActor : LinkActor
         if (_core.Maps.Latest is null && _admission.TakeConfigurationError() is { } error)
         {
             Log.Error("{Region}: {Why}", _setup.Name, error);
+        }
+
+        if (_core.Maps.Latest is null && _admission.TakeWaitForOperator() is { } wait)
+        {
+            Log.Warning("{Region}: {Why}", _setup.Name, wait);
         }
 
         Peers.OnTick();
@@ -644,6 +651,9 @@ internal sealed class NodeActor : LinkActor
 
 /// <summary>The placement group has returned this map.</summary>
 internal sealed record MapCommitted(PlacementMap Map) : IDeadLetterSuppression;
+
+/// <summary>An operator's order to form the region. The node answers whether it has taken it.</summary>
+internal sealed record FormRegion;
 
 /// <summary>Asks whether the node holds its share of the placement, and all its replicas are caught-up voters.</summary>
 internal sealed record IsReady;

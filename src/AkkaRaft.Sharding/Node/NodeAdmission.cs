@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
@@ -15,18 +16,27 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         {
             SampleGroups = setup.SampleGroups,
             LatestFormat = peers.OwnFormat,
+            IsBeyondLoopback = NodeAddress.IsBeyondLoopback(peers.Cluster.Self),
         },
         setup.Options.SingleNode ? 1 : setup.Options.InitialNodes,
         setup.Joins,
-        listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
+        listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming)
+    {
+        Directory = setup.Directory,
+        Backup = setup.Backup,
+    };
 
     /// <summary>When each member of the Akka.Cluster last said that it is a proxy. Only a node without a placement keeps this.</summary>
     private readonly Dictionary<Address, TimeSpan> _proxies = [];
 
     private string? _loggedConfigurationError;
+    private string? _loggedWait;
 
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View => _formation.View;
+
+    /// <inheritdoc cref="RegionFormation.HasOrder" />
+    public bool HasOrder => _formation.HasOrder(peers.Now);
 
     /// <inheritdoc cref="RegionStatus.IsUnformed" />
     /// <remarks>It applies only without a placement.</remarks>
@@ -105,6 +115,21 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         return $"the region cannot form: {error}";
     }
 
+    /// <summary>Returns what an operator must do to form the region, once for each text. Otherwise null.</summary>
+    public string? TakeWaitForOperator()
+    {
+        if (!_formation.NeedsOperator || _formation.WaitReason == _loggedWait)
+        {
+            return null;
+        }
+
+        _loggedWait = _formation.WaitReason;
+        return _loggedWait;
+    }
+
+    /// <summary>Takes an operator's order to form the region. It lasts long enough for several heartbeats to reach the founder.</summary>
+    public bool TryTakeOrder() => _formation.TryTakeOrder(endsAt: peers.Now + (2 * setup.Settings.Protocol.ElectionTimeoutMax));
+
     /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>
     public PlacementMap? TryForm(DateTimeOffset utcNow)
     {
@@ -112,6 +137,8 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
             peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Heartbeat.Groups, peer.Heartbeat.HasBackup)
             {
                 View = peer.Heartbeat.View,
+                HasOrder = peer.Heartbeat.HasOrder,
+                IsBeyondLoopback = NodeAddress.IsBeyondLoopback(peer.Address),
                 SampleGroups = peer.Heartbeat.SampleGroups,
                 LatestFormat = peer.LatestFormat,
             });

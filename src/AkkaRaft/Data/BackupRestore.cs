@@ -11,10 +11,11 @@ internal static class BackupRestore
     /// <summary>Restores the backup. Returns false, and changes nothing, if the journal has records.</summary>
     /// <remarks>
     /// With <c>history</c> 0, the server chooses one when it forms its cluster. <c>requireDefaults</c> throws if the state machine has
-    /// other default values than the backup.
+    /// other default values than the backup. <c>marked</c> is the directory that gets a <see cref="BackupMark"/>, if any.
     /// </remarks>
     public static async Task<bool> RunAsync(
-        ActorSystem system, IStateMachine machine, Action<string?> requireDefaults, RaftSettings settings, string file, long history = 0)
+        ActorSystem system, IStateMachine machine, Action<string?> requireDefaults, RaftSettings settings, string file, long history = 0,
+        DataDirectory? marked = null)
     {
         var journal = new JournalAccess(system, settings.PersistenceId, settings.JournalPluginId);
         await using var closing = journal.ConfigureAwait(false);
@@ -31,6 +32,7 @@ internal static class BackupRestore
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
         var seed = new ClusterBootstrap(settings, StateFormats.Of(machine));
         var snapshot = WriteSnapshot(seed, restorable, requireDefaults, file);
+        marked?.WhileLocked(() => BackupMark.Write(marked, file));
         await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, history)]).ConfigureAwait(false);
         return true;
     }

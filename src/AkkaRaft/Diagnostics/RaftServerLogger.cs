@@ -71,7 +71,18 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         Math.Ceiling(limit.TotalSeconds),
         string.Join(", ", voters));
 
-    public void Waits(Term term, string what) => Info(term, "{What}", what);
+    public void Waits(Term term, FormationStatus formation)
+    {
+        var what = FormationText.Of(settings.ServerId, formation, settings.Members);
+        if (formation.NeedsOperator)
+        {
+            Warning(term, "{What}", what);
+        }
+        else
+        {
+            Info(term, "{What}", what);
+        }
+    }
 
     public void Joined(Term term, ClusterConfiguration configuration, long history) =>
         Info(term, "joined the cluster: history {History}, initial members {Members}", history.ToString("x"), configuration);

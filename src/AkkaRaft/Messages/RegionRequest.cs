@@ -12,6 +12,9 @@ internal sealed record RegionRequest(string NodeToRemove = "") : IRaftWireMessag
     /// <summary>The nodes to recover the region without.</summary>
     public IReadOnlyList<string> LostNodes { get; init; } = [];
 
+    /// <summary>Whether this is an operator's order to form the region. It must be repeated until the region has formed.</summary>
+    public bool Forms { get; init; }
+
     public static string ActorNameOf(string region) => $"raft-region-{region}";
 }
 
@@ -32,4 +35,7 @@ internal sealed record RegionAnswer(RegionStatus Status, string? Refusal = null)
 
     /// <summary>The groups for which the recovery has found no survivor.</summary>
     public IReadOnlyList<int> StillDown { get; init; } = [];
+
+    /// <summary>Whether the node has taken the order to form the region. If it never has, the region already existed.</summary>
+    public bool HasOrder { get; init; }
 }

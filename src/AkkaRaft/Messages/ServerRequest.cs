@@ -12,7 +12,7 @@ internal abstract record ServerRequest : ClientRequest, IRaftWireMessage, IDeadL
 /// <summary>Asks a server to start a snapshot, unless it has one that covers this index.</summary>
 internal sealed record TakeSnapshotRequest(LogIndex Covering) : ServerRequest;
 
-/// <summary>Asks a server to form the cluster without waiting for these members.</summary>
+/// <summary>An operator's order to form the cluster, without waiting for the absent members. It must be repeated.</summary>
 internal sealed record FormClusterRequest(IReadOnlyList<ServerId> Absent) : ServerRequest;
 
 /// <summary>Requests a page of a server's log, from and to these indexes. Entries that the server has discarded are left out.</summary>

@@ -557,7 +557,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _start.OnJoined(joined);
                 break;
             case FormationChanged formation:
-                _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status, _setup.Settings.Members));
+                _server.Logger.Waits(_server.CurrentTerm, _setup.WithPaths(formation.Status));
                 break;
             case OtherHistoryFound found:
                 _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.Protocol.History);

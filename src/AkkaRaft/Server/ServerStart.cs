@@ -262,6 +262,13 @@ internal sealed class ServerStart(
         return settings.Join ? [] : settings.Members;
     }
 
+    /// <summary>
+    /// Whether a new history needs an operator's order. Members on loopback are a developer's. Data without a mark comes from a restore on
+    /// the command line or from a recovery, each of which an operator has asked for.
+    /// </summary>
+    private bool NeedsOrder(PersistentState state, IReadOnlyList<RaftMember> founders) =>
+        (state.IsEmpty || setup.Backup is not null) && founders.Any(member => member.IsBeyondLoopback);
+
     private StartPhase Begin(SnapshotHeader? snapshot)
     {
         try
@@ -305,6 +312,7 @@ internal sealed class ServerStart(
         var state = replay.State;
         RequireCodeFor(snapshot, state.EntriesAfter(state.Snapshot?.LastIncludedIndex ?? LogIndex.Zero));
         var founders = FoundersFor(state);
+        setup.Backup = state is { IsEmpty: false, History: 0 } && setup.Data is { } directory ? BackupMark.Of(directory) : null;
         RefuseIfFails(() => setup.Mark.Open(journal.Incarnation, settings.PersistenceId, setup.Hooks.NewId, hasLog: !state.IsEmpty));
         var mark = setup.Mark.Current;
         stateMachine.Tell(new MarkOpened(mark));
@@ -319,6 +327,7 @@ internal sealed class ServerStart(
         }
 
         var options = snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
+        options = options with { NeedsOrderToForm = NeedsOrder(state, founders) };
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
 
         // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.

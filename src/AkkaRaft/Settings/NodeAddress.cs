@@ -12,6 +12,9 @@ internal static class NodeAddress
     public static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 
+    /// <summary>Judges an address as it is written. What a name resolves to can differ between machines, and between starts.</summary>
+    public static bool IsBeyondLoopback(Address address) => address.Host is { } host && !IsLoopback(host);
+
     private const string Loopback = "127.0.0.1";
 
     public static string Normal(string path)

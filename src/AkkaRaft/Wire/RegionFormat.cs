@@ -13,6 +13,7 @@ internal static class RegionFormat
             NodeToRemove = request.NodeToRemove,
             LostNodes = { request.LostNodes },
             Entity = request.Entity,
+            Forms = request.Forms,
         };
         if (request.Group is { } group)
         {
@@ -22,8 +23,13 @@ internal static class RegionFormat
         return written;
     }
 
-    public static RegionRequest Read(Proto.RegionRequest read) =>
-        new(read.NodeToRemove) { Group = read.HasGroup ? read.Group : null, LostNodes = [.. read.LostNodes], Entity = read.Entity };
+    public static RegionRequest Read(Proto.RegionRequest read) => new(read.NodeToRemove)
+    {
+        Group = read.HasGroup ? read.Group : null,
+        LostNodes = [.. read.LostNodes],
+        Entity = read.Entity,
+        Forms = read.Forms,
+    };
 
     public static Proto.RegionAnswer Write(RegionAnswer answer)
     {
@@ -45,6 +51,7 @@ internal static class RegionFormat
             GroupCount = answer.GroupCount,
             Recovered = { answer.Recovered },
             StillDown = { answer.StillDown },
+            HasOrder = answer.HasOrder,
         };
         if (status.WaitReason is { } why)
         {
@@ -77,6 +84,7 @@ internal static class RegionFormat
             OtherRegions = [.. read.OtherRegions],
             Recovered = [.. read.Recovered],
             StillDown = [.. read.StillDown],
+            HasOrder = read.HasOrder,
         };
     }
 

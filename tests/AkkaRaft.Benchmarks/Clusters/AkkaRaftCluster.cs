@@ -73,9 +73,9 @@ internal class AkkaRaftCluster : BenchmarkCluster
         return Settings.AllEtcdEndpoints ? urls : [urls[await LeaderAsync(cancellation)]];
     }
 
-    public override string BackupCommand(string file) =>
-        $"'{System.Program}' backup '{file}' --contact {Contacts[0]} --tls-ca '{Certificates!.Ca}'"
-        + $" --tls-cert '{Certificates.CertificateOf("node1")}' --tls-key '{Certificates.KeyOf("node1")}'";
+    public override Task FormAsync() => Settings.Machines?[0].RunAsync(OperatorCommand("form --timeout 120")) ?? Task.CompletedTask;
+
+    public override string BackupCommand(string file) => OperatorCommand($"backup '{file}'");
 
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {
@@ -102,6 +102,10 @@ internal class AkkaRaftCluster : BenchmarkCluster
 
     protected override (string Program, IReadOnlyList<string> Arguments) CommandOf(int node) =>
         (System.Program, ["node", "--config", _files[node], Node.Hosting.NodeRunner.StopWithParent]);
+
+    private string OperatorCommand(string arguments) =>
+        $"'{System.Program}' {arguments} --contact {Contacts[0]} --tls-ca '{Certificates!.Ca}'"
+        + $" --tls-cert '{Certificates.CertificateOf("node1")}' --tls-key '{Certificates.KeyOf("node1")}'";
 
     /// <summary>Returns the settings of <c>hocon/tls.conf</c> for a node, or nothing without TLS.</summary>
     private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""

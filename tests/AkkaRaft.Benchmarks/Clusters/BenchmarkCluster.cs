@@ -62,6 +62,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         try
         {
             cluster.StartNodes();
+            await cluster.FormAsync();
             await cluster.WaitUntilReadyAsync(cancellation);
             return cluster;
         }
@@ -80,6 +81,9 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
             StartNode(node);
         }
     }
+
+    /// <summary>Forms a new cluster from the running nodes, unless they do that by themselves.</summary>
+    public virtual Task FormAsync() => Task.CompletedTask;
 
     /// <summary>Starts all nodes, and returns the time until a write is acknowledged.</summary>
     public async Task<double> SecondsToWriteAsync(CancellationToken cancellation)

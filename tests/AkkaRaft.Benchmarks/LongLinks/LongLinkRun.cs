@@ -132,6 +132,7 @@ internal sealed class LongLinkRun(
     private async Task LeaveLastNodeBehindAsync(BenchmarkCluster cluster, int values)
     {
         cluster.StartNodes();
+        await cluster.FormAsync();
         await cluster.WaitUntilAppliedAsync(cancellation);
         await cluster.KillAsync(Nodes.Count - 1);
         await cluster.LeaderAsync(cancellation);

@@ -150,7 +150,7 @@ internal sealed partial class ScriptedCluster
     public void Transfer(ServerId id, long request, ServerId? target = null) =>
         Step(id, new TransferLeadership(Now, R(request), target, Forwarded: false));
 
-    public void FormWithout(ServerId id, params ServerId[] absent) => Step(id, new FormCluster(Now, absent));
+    public void Form(ServerId id, params ServerId[] absent) => Step(id, new FormCluster(Now, absent));
 
     public void DiskIsFull(ServerId id, bool isFull = true) => Step(id, new DiskSpaceChanged(Now, isFull));
 

@@ -67,6 +67,7 @@ internal static class AccessTable
         (new ChangeMembersRequest([new RemoveMember(Unknown)]), Root, Role.Member),
         (new TakeSnapshotRequest(LogIndex.Zero), Root, Role.Member),
         (new FormClusterRequest([Unknown]), Root, Role.Member),
+        (new FormClusterRequest([]), Root, Role.Member),
         (new ReadLogRequest(new LogIndex(1), new LogIndex(1)), Root, Role.Member),
     ];
 

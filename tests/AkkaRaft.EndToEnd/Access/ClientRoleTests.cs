@@ -102,7 +102,7 @@ public sealed class ClientRoleTests
         backup.AssertRefused(ExitCodes.Failure, ClientPermissions.Denied[2..]);
 
         var region = joining.System.ActorSelection($"{nodes.Address}/user/{RegionRequest.ActorNameOf(ClosedNodes.Region)}");
-        foreach (var change in new[] { new RegionRequest(nodes.Address), new RegionRequest { LostNodes = [nodes.Address] } })
+        foreach (var change in (RegionRequest[])[new(nodes.Address), new() { LostNodes = [nodes.Address] }, new() { Forms = true }])
         {
             Assert.Equal(ClientPermissions.Denied, (await region.Ask<RegionAnswer>(change, Eventually.Timeout)).Refusal);
         }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Operators;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Machines;
@@ -31,6 +32,43 @@ public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
     public ValueTask DisposeAsync() => _site.DisposeAsync();
 
     Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    [Fact]
+    [RunsAdvice("FormationText: form")]
+    public async Task Nodes_that_start_in_another_directory_wait_for_an_operator_and_say_why()
+    {
+        _site.SetRoundTrip(TimeSpan.FromMilliseconds(10));
+        var nodes = await FormAsync();
+        await RunAsync($"set balance 100 {First}");
+
+        nodes = await RestartAsync(nodes, "elsewhere");
+        var why = await nodes["node2"].PrintsAsync("is waiting for an operator to form the cluster. If");
+        Assert.Contains($"has no data in {_site.Nodes["node2"].Folder}/elsewhere/data/node2,", why);
+        var notes = (await NodesAsync("--contact node2.example.com:4051")).Select(node => $"{node.GetProperty("note")}");
+        Assert.EndsWith(notes.Single(note => note.Contains("/node2,")), why);
+        Assert.NotEqual(0, (await TryRunAsync($"get balance --timeout 3 {First}")).ExitCode);
+
+        nodes = await RestartAsync(nodes, ".");
+        Assert.Equal("100", (await RunAsync($"get balance --timeout 50 {First}")).Trim());
+        Assert.Contains("already exists", await RunAsync($"form {First}"));
+
+        await RestartAsync(nodes, "elsewhere");
+        var form = Advice.In(why, "form")["akkaraft ".Length..] + " --timeout 50";
+        var asClient = await TryRunAsync($"{form} --tls-cert certificates/app.crt --tls-key certificates/app.key");
+        Assert.Contains("a client's certificate can only", asClient.Error);
+        Assert.Contains("was formed", await RunAsync(form));
+        await RunAsync($"set balance 1 {First}");
+    }
+
+    [Fact]
+    public async Task A_tunnel_to_any_node_is_enough_to_form_the_cluster()
+    {
+        var nodes = StartAll(".");
+        await _site.LeaveOnlyTunnelAsync(_site.Nodes["node3"], 4051);
+        await nodes["node3"].PrintsAsync("is waiting for an operator to form the cluster. If");
+
+        Assert.Contains("was formed", await RunAsync("form --contact 127.0.0.1:15001 --timeout 50"));
+    }
 
     [Fact]
     public async Task Names_with_only_IPv6_addresses_work_even_if_most_of_those_are_dead()
@@ -149,11 +187,22 @@ public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
 
     private static string AsOperator(string arguments) => $"{Site.BlocksIn(Page, "sh")[0].Split('\n')[0]}\n{Program} {arguments}";
 
-    private RunningProgram Start(string node) => _site.Start(_site.Nodes[node], $"exec {Program} node --config node.conf");
+    private RunningProgram Start(string node, string directory = ".") => _site.Start(
+        _site.Nodes[node], $"mkdir -p {directory}; cd {directory}; exec {Program} node --config {_site.Nodes[node].Folder}/node.conf");
+
+    private Dictionary<string, RunningProgram> StartAll(string directory) =>
+        _site.Nodes.Keys.ToDictionary(name => name, name => Start(name, directory));
+
+    private async Task<Dictionary<string, RunningProgram>> RestartAsync(Dictionary<string, RunningProgram> nodes, string directory)
+    {
+        await Task.WhenAll(nodes.Values.Select(node => node.TerminateAsync()));
+        return StartAll(directory);
+    }
 
     private async Task<Dictionary<string, RunningProgram>> FormAsync()
     {
-        var nodes = _site.Nodes.Keys.ToDictionary(name => name, Start);
+        var nodes = StartAll(".");
+        await RunAsync($"form {First} --timeout 50");
         var all = string.Join(' ', nodes.Keys.Select(name => $"{name}.example.com:4051"));
         await nodes["node1"].UntilAsync("a cluster", async () => (await TryRunAsync($"endpoint health --contact {all}")).ExitCode == 0);
         return nodes;

@@ -14,7 +14,7 @@ public sealed class ThreeMachinesTests
     [Fact]
     public async Task The_steps_give_a_cluster_that_one_forwarded_port_is_enough_for()
     {
-        if (Site.BlocksIn(Page, "sh") is not [var sign, var configure, var copy, var run, var add, var status, var list])
+        if (Site.BlocksIn(Page, "sh") is not [var sign, var configure, var copy, var run, var form, var add, var status, var list])
         {
             throw new InvalidOperationException($"{Page} has other steps than this test.");
         }
@@ -33,6 +33,10 @@ public sealed class ThreeMachinesTests
 
         await AssertMistakesAreNamedAsync(site, run.TrimEnd());
         var hosts = site.Nodes.ToDictionary(node => node.Key, node => site.Start(node.Value, run.TrimEnd()[..^1] + node.Key));
+        var shell = $"cd {shop}\nPATH={user.Tools}:$PATH\n";
+        await hosts["a"].PrintsAsync("is waiting for an operator to form the cluster. If");
+        Assert.Equal("Healthy", await GetAsync("a", "livez"));
+        Assert.Contains("was formed", await site.Workstation.RunAsync(shell + form));
         foreach (var (name, host) in hosts)
         {
             await host.UntilAsync("readiness", async () => await GetAsync(name, "readyz") == "Healthy");
@@ -40,13 +44,13 @@ public sealed class ThreeMachinesTests
 
         Assert.Equal("5", await site.Nodes["b"].RunAsync(add));
         Assert.Contains("Akka.Remote at [::]:5001", hosts["a"].Output);
-        var shell = $"cd {shop}\nPATH={user.Tools}:$PATH\n";
+        shell += form.Split('\n')[0] + "\n";
         var table = await site.Workstation.RunAsync(shell + status);
         var followers = Regex.Matches(table, @"(\w)\.example\.com:5001 +\S follower").Select(row => row.Groups[1].Value).ToList();
         Assert.True(followers.Count == 2, table);
 
         await site.LeaveOnlyTunnelAsync(site.Nodes[followers[0]], 5001);
-        var members = await site.Workstation.RunAsync($"{shell}{status.Split('\n')[0]}\n{list}");
+        var members = await site.Workstation.RunAsync(shell + list);
         Assert.All(hosts.Keys, name => Assert.Contains($"{name}.example.com:5001", members));
 
         site.Nodes[hosts.Keys.Except(followers).Single()].IsCut = true;

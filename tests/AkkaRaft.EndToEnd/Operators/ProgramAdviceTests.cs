@@ -16,15 +16,14 @@ public sealed class ProgramAdviceTests
     private readonly ConcurrentQueue<string> _log = new();
 
     [Fact]
-    [RunsAdvice(
-        "AdministrationCommands: status", "ProblemMonitor: member update", "StatusReport: member remove", "FormationText: member add")]
+    [RunsAdvice("ProblemMonitor: member update", "StatusReport: member remove", "FormationText: member add")]
     public async Task The_advised_commands_move_remove_and_add_members()
     {
         await using var cluster = Prepare(new TestClusterOptions());
         cluster.StartNode(0);
         await Eventually.IsTrueAsync("node1 to answer", async () => (await RunAsync(cluster, "status")).ExitCode == 0);
         var unformed = await RunAsync(cluster, "form", "--without", "node3", "--timeout", "3");
-        Assert.Contains("not formed yet", await Advice.FollowAsync(unformed.Error, "status"));
+        unformed.AssertRefused(1, "is not formed", "waiting for node2 to start");
         cluster.StartNode(1);
         cluster.StartNode(2);
         await cluster.SetAsync("k", "v");

@@ -52,6 +52,54 @@ public sealed class RegionFormationTests
     }
 
     [Theory]
+    [InlineData(null)]
+    [InlineData(1u)]
+    public void Beyond_loopback_the_founder_waits_for_an_order_to_any_node(uint? restorer)
+    {
+        var (founder, others) = AgreeingBeyondLoopback(restorer);
+
+        Assert.Null(founder.TryForm(others, [], default, History));
+        Assert.True(founder.NeedsOperator);
+        Assert.NotNull(founder.TryForm([others[0], others[1] with { HasOrder = true }], [], default, History));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void An_order_holds_only_until_its_end(int seconds, bool forms)
+    {
+        var (founder, others) = AgreeingBeyondLoopback(restorer: null);
+
+        Assert.True(founder.TryTakeOrder(endsAt: TimeSpan.FromSeconds(2)));
+
+        Assert.Equal(forms, founder.TryForm(others, [], TimeSpan.FromSeconds(seconds), History) is not null);
+    }
+
+    [Fact]
+    public void An_order_does_not_hold_for_other_nodes()
+    {
+        var (founder, others) = AgreeingBeyondLoopback(restorer: null);
+        founder.TryTakeOrder(endsAt: TimeSpan.FromSeconds(2));
+
+        founder.TryForm([others[0], others[1] with { Id = new NodeId(4) }], [], default, History);
+
+        Assert.False(founder.HasOrder(default));
+    }
+
+    [Fact]
+    public void No_order_is_taken_while_a_member_is_silent_or_has_a_region()
+    {
+        var (founder, others) = AgreeingBeyondLoopback(restorer: null);
+
+        founder.TryForm(others, members: ["silent"], default, History);
+        Assert.False(founder.TryTakeOrder(endsAt: TimeSpan.FromSeconds(2)));
+
+        founder.OnHeard("old", hasRegion: true);
+        founder.TryForm(others, members: [], default, History);
+        Assert.False(founder.TryTakeOrder(endsAt: TimeSpan.FromSeconds(2)));
+    }
+
+    [Theory]
     [InlineData(History - 1, false, false, true)]
     [InlineData(History + 1, false, false, false)]
     [InlineData(0, false, false, false)]
@@ -78,6 +126,15 @@ public sealed class RegionFormationTests
 
         Assert.Equal(refusal is null, why is null);
         Assert.Contains(refusal ?? "", why ?? "");
+    }
+
+    /// <summary>The first of three nodes, and the other two with its view. Only the last one is beyond loopback.</summary>
+    private static (RegionFormation Founder, List<FormingNode> Others) AgreeingBeyondLoopback(uint? restorer)
+    {
+        var nodes = NodesWith(restorer);
+        var founder = FormationOf(nodes[0], joins: false);
+        founder.TryForm(nodes[1..], [], default, History);
+        return (founder, [nodes[1] with { View = founder.View }, nodes[2] with { View = founder.View, IsBeyondLoopback = true }]);
     }
 
     private static List<FormingNode> NodesWith(uint? restorer) =>

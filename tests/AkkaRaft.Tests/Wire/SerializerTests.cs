@@ -142,10 +142,15 @@ public sealed class SerializerTests : IDisposable
     [Fact]
     public void A_request_to_join_comes_back()
     {
-        var request = new JoinRequest(Node1, Node2, new Term(3), [Node1, Node2], [Node2], 5, new LogIndex(7));
+        var request = new JoinRequest(Node1, Node2, new Term(3), [Node1, Node2], [Node2], 5, new LogIndex(7))
+        {
+            NeedsOrder = true,
+            HasOrder = true,
+        };
 
         var read = Assert.IsType<JoinRequest>(Assert.IsAssignableFrom<PeerMessage>(RoundTrip(Peer(request))).Message);
 
+        Assert.True(read is { NeedsOrder: true, HasOrder: true });
         Assert.Equal((request.Members, request.Absent), (read.Members, read.Absent), (one, other) =>
             one.Members.SequenceEqual(other.Members) && one.Absent.SequenceEqual(other.Absent));
         Assert.Equal(request with { Members = read.Members, Absent = read.Absent }, read);
@@ -284,7 +289,12 @@ public sealed class SerializerTests : IDisposable
             LastFailure = "of old",
             Learners = [Node2],
             Membership = MembershipStatus.Joining,
-            Formation = new FormationStatus([Node1], [Node2], [Node1, Node2], [new HistoryFound(Node2, 7, SomeSnapshot.Configuration)]),
+            Formation = new FormationStatus([Node1], [Node2], [Node1, Node2], [new HistoryFound(Node2, 7, SomeSnapshot.Configuration)])
+            {
+                NeedsOperator = true,
+                DataDirectory = "/data",
+                Backup = "/backup",
+            },
             MembersWithoutData = [Node2],
             OtherHistories = [new HistoryFound(Node2, 8, SomeSnapshot.Configuration)],
             IsChangingMembers = true,

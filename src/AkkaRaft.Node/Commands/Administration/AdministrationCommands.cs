@@ -1,14 +1,12 @@
 using System.CommandLine;
 using AkkaRaft.Core;
-using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands.Common;
-using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
-/// <summary>The commands <c>transfer</c>, <c>skip</c>, <c>activate</c> and <c>form</c>.</summary>
+/// <summary>The commands <c>transfer</c>, <c>skip</c>, <c>resync</c> and <c>activate</c>.</summary>
 internal static class AdministrationCommands
 {
     public static Command CreateTransfer()
@@ -65,19 +63,6 @@ internal static class AdministrationCommands
         }, RegionScope.EachGroup);
     }
 
-    public static Command CreateForm()
-    {
-        const string help = "Forms a new cluster without some members. A cluster forms by itself once all members confirm that they have"
-            + " no data. Use this command only if some members cannot start. Those members must not have any data.";
-        var without = new Option<string[]>("--without")
-        {
-            Description = "The members to leave out. They join when they start, with an empty data directory.",
-            Required = true,
-            AllowMultipleArgumentsPerToken = true,
-        };
-        return ClientCall.Define("form", help, [without], call => FormAsync(call, call.Get(without)!), RegionScope.Members);
-    }
-
     /// <summary>Returns the name of the group's replica on a node.</summary>
     /// <remarks>Operators know the ids of a region's nodes. The name of a replica is that id, a period and a number.</remarks>
     private static async Task<string> ReplicaOnAsync(ClientCall call, string node)
@@ -87,39 +72,5 @@ internal static class AdministrationCommands
             $"The group has no replica on '{node}'. Its nodes are {string.Join(", ", names.Select(NodeOf))}.", ExitCodes.WrongUse);
 
         static string NodeOf(string replica) => replica.Split('.')[0];
-    }
-
-    private static async Task FormAsync(ClientCall call, string[] without)
-    {
-        var client = call.Client;
-        using var deadline = new CancellationTokenSource(call.Timeout);
-        var waiting = await call.NewView().FounderAsync();
-        if (waiting.Status is { History: not 0 } formed)
-        {
-            throw new NodeException($"{formed.Server} already belongs to a cluster. Nothing was changed.", ExitCodes.Failure);
-        }
-
-        // A restored server has users already, but cannot commit a login before it has a cluster.
-        client.Token = await call.Store.Connection.ProveAsync(waiting.Contact, CancellationToken.None);
-        try
-        {
-            ServerId[] absent = [.. without.Select(name => new ServerId(name))];
-            while (await client.FormClusterWithoutAsync(waiting.Contact, absent, deadline.Token) is { History: 0 })
-            {
-                await Task.Delay(ClusterView.PollInterval, deadline.Token);
-            }
-        }
-        catch (InvalidOperationException refused)
-        {
-            throw new NodeException(refused.Message, ExitCodes.Failure, refused);
-        }
-        catch (OperationCanceledException)
-        {
-            var status = OperatorCommands.At(call.Contacts).Quote("status");
-            throw new NodeException($"The cluster is not formed yet. Run {status} to see the missing members.", ExitCodes.Failure);
-        }
-
-        var cluster = waiting.Status!.ClusterId;
-        call.Print($"The cluster '{cluster}' was formed without {string.Join(", ", without)}.", new { cluster, without });
     }
 }

@@ -5,6 +5,7 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
+using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;
@@ -77,9 +78,10 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         : ContactPoint.SystemName;
 
     /// <summary>Creates a command with its own parameters and the shared options.</summary>
+    /// <remarks>If the option <c>namesMembers</c> is given, the scope is <see cref="RegionScope.Members"/>.</remarks>
     public static Command Define(
         string name, string description, Symbol[] parameters, Func<ClientCall, Task> run, RegionScope scope = RegionScope.Store,
-        bool needsStateMachine = true)
+        bool needsStateMachine = true, Option? namesMembers = null)
     {
         var command = new Command(name, description);
         foreach (var argument in parameters.OfType<Argument>())
@@ -95,7 +97,8 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         command.SetAction((result, _) =>
         {
             var call = new ClientCall(result, ReadUser(result));
-            return call.RunAsync(() => needsStateMachine ? call.RunOnChosenAsync(run, scope) : run(call));
+            var scopeOfCall = namesMembers is not null && result.CommandResult.IsGiven(namesMembers) ? RegionScope.Members : scope;
+            return call.RunAsync(() => needsStateMachine ? call.RunOnChosenAsync(run, scopeOfCall) : run(call));
         });
         return command;
     }
@@ -202,7 +205,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         var group = Parameters.TextOption(RegionChoice.GroupOption, $"The group of that region: its number, or placement.{all}");
         var entity = Parameters.TextOption(RegionChoice.EntityOption, "The id of an entity, which chooses its group.");
         region.Hidden = scope is RegionScope.Store or RegionScope.Members;
-        group.Hidden = region.Hidden || scope == RegionScope.WholeRegion;
+        group.Hidden = region.Hidden || scope is RegionScope.WholeRegion or RegionScope.WholeHost;
         entity.Hidden = group.Hidden;
         var name = Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several.");
         return [name, region, group, entity];
@@ -283,7 +286,14 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         var entity = parsed.GetValue<string?>(RegionChoice.EntityOption);
         if ((region ?? group ?? entity) is null)
         {
-            await ChooseStateMachineAsync(name);
+            var list = await ListStateMachinesAsync(name);
+            if (scope == RegionScope.WholeHost && name is null && list.Items.Count + list.Regions.Count > 0)
+            {
+                await RunOnEachAsync(list, run);
+                return;
+            }
+
+            Choose(list, name);
         }
         else
         {
@@ -303,6 +313,22 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         }
         else
         {
+            await run(this);
+        }
+    }
+
+    private async Task RunOnEachAsync(StateMachineList host, Func<ClientCall, Task> run)
+    {
+        foreach (var item in host.Items)
+        {
+            await DisconnectAsync();
+            _serverPath = item.Path;
+            await run(this);
+        }
+
+        foreach (var region in host.Regions)
+        {
+            Region = region;
             await run(this);
         }
     }
@@ -330,11 +356,11 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         }
     }
 
-    /// <summary>Asks the hosts for the path of the chosen state machine, if that is necessary.</summary>
+    /// <summary>Asks the hosts what they run, if that is necessary. Otherwise the list is empty.</summary>
     /// <remarks>
     /// The program's own nodes run only the store, and a contact's path already selects a state machine. Both save this round trip.
     /// </remarks>
-    private async Task ChooseStateMachineAsync(string? name)
+    private async Task<StateMachineList> ListStateMachinesAsync(string? name)
     {
         var hasPaths = Given.Any(contact => contact.Contains("/user/", StringComparison.Ordinal));
         if (name is not null && hasPaths)
@@ -345,10 +371,14 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
         if (name is null && (hasPaths || SystemName == ContactPoint.SystemName))
         {
-            return;
+            return new StateMachineList([]);
         }
 
-        var list = await StateMachineChoice.ListAsync(Client.System, Contacts, name, Timeout);
+        return await StateMachineChoice.ListAsync(Client.System, Contacts, name, Timeout);
+    }
+
+    private void Choose(StateMachineList list, string? name)
+    {
         _serverPath = StateMachineChoice.PathOf(list, name);
 
         // One backup has all regions of a host.

@@ -37,15 +37,19 @@ internal static class RegionChoice
         (await StateMachineChoice.ListAsync(call.Client.System, call.Contacts, name: null, call.Timeout)).Regions;
 
     /// <summary>Returns a region's status, even if it is not formed yet.</summary>
-    public static async Task<RegionStatus> StatusAsync(ClientCall call, string region)
+    public static async Task<RegionStatus> StatusAsync(ClientCall call, string region) =>
+        (await AskUnformedAsync(call, region, new RegionRequest())).Status;
+
+    /// <summary>Like <see cref="AskAsync"/>, but the region may not be formed yet.</summary>
+    public static async Task<RegionAnswer> AskUnformedAsync(ClientCall call, string region, RegionRequest request)
     {
-        var answer = (await FirstAnswerAsync(call, region, new RegionRequest())).Answer;
+        var answer = (await FirstAnswerAsync(call, region, request)).Answer;
         if (answer.Refusal is not null)
         {
             ThrowIfRefused(answer, ExitCodes.Failure);
         }
 
-        return answer.Status;
+        return answer;
     }
 
     /// <exception cref="NodeException">The command does not work on a region, or not with this choice.</exception>
@@ -61,7 +65,7 @@ internal static class RegionChoice
                 throw new NodeException($"Nothing was changed: {AccessControl.WhyNotInRegion(overview)}.", ExitCodes.Failure);
             case RegionScope.OneGroup when !hasGroup:
                 throw WrongUse($"This command works on one group. Pass {GroupOption} or {EntityOption}. {overview} shows the region.");
-            case RegionScope.WholeRegion when hasGroup:
+            case RegionScope.WholeRegion or RegionScope.WholeHost when hasGroup:
                 throw WrongUse($"This command works only on a whole region. Leave out {GroupOption} and {EntityOption}.");
         }
     }

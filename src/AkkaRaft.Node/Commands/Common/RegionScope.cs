@@ -17,4 +17,7 @@ internal enum RegionScope
 
     /// <summary>The command works on the region as a whole, and refuses a group.</summary>
     WholeRegion,
+
+    /// <summary>Like <see cref="WholeRegion"/>. Without a choice, the command works on each state machine and region of a host.</summary>
+    WholeHost,
 }

@@ -45,12 +45,12 @@ internal sealed class OperatorRequests(
     /// <summary>The status must show what the protocol makes of the request, so the answer goes through the mailbox.</summary>
     private void AnswerAfterStep(ServerRequest request, IActorRef client) => server.Self.Tell(new GetStatus { Id = request.Id }, client);
 
-    /// <summary>Returns why the cluster cannot be formed without these members. Returns null if it can, or already exists.</summary>
+    /// <summary>Returns why the cluster cannot be formed. Returns null if it can, or already exists.</summary>
     private string? WhyNotForm(IReadOnlyList<ServerId> absent)
     {
         if (server.Protocol.Formation is not null)
         {
-            return server.Protocol.WhyNotFormWithout(absent);
+            return server.Protocol.WhyNotForm(absent);
         }
 
         return server.Protocol.Configuration.Members.Any() ? null : $"{server.Id} is waiting to be added to a cluster";

@@ -79,7 +79,7 @@ internal sealed class StatusReporter(
             UnappliedBytes = protocol.UnappliedBytes,
             Learners = protocol.Configuration.Learners,
             Membership = protocol.Membership,
-            Formation = protocol.Formation,
+            Formation = protocol.Formation is { } formation ? setup.WithPaths(formation) : null,
             MembersWithoutData = protocol.MembersWithoutData,
             OtherHistories = protocol.OtherHistories,
             IsChangingMembers = protocol.IsChangingMembers,

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
@@ -29,6 +30,9 @@ internal sealed record ServerSetup(RaftSettings Settings)
         get => field ?? Data?.Cut;
         init;
     }
+
+    /// <summary>The server's <see cref="BackupMark"/>, if it has started with restored data and no history; otherwise null.</summary>
+    public string? Backup { get; set; }
 
     /// <summary>The id of the storage that the server shares. If it is null, the server draws an id for its own journal.</summary>
     public long? Incarnation { get; init; }
@@ -95,6 +99,10 @@ internal sealed record ServerSetup(RaftSettings Settings)
 
     public OperatorCommands CommandsAt(ActorSystem system, IActorRef supervisor) =>
         Commands ?? OperatorCommands.At(ContactOf(system, supervisor));
+
+    /// <summary>Adds what the protocol does not know. The paths show an operator whether the server runs in the wrong place.</summary>
+    public FormationStatus WithPaths(FormationStatus formation) =>
+        formation with { DataDirectory = Data?.Path ?? "", Backup = Backup ?? "" };
 
     /// <summary>Closes the file that <see cref="Mark"/> has opened, if any. Call this when the server's actors have stopped.</summary>
     public void CloseMarks() => _marks?.Dispose();

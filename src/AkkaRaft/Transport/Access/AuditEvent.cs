@@ -14,6 +14,7 @@ internal readonly record struct AuditEvent(string Name, string Details = "")
         TransferRequest transfer => new("a transfer of leadership", $"to {transfer.Target?.Value ?? "any member"}"),
         ChangeMembersRequest change => new("a change of members", string.Join(", ", change.Changes)),
         TakeSnapshotRequest snapshot => new("a snapshot", $"at entry {snapshot.Covering}"),
+        FormClusterRequest { Absent: [] } or RegionRequest { Forms: true } => new("a formation"),
         FormClusterRequest form => new("a formation", $"without {string.Join(", ", form.Absent)}"),
         ReadLogRequest => new("a read of the log"),
         ProposeRequest { Entry: SkipEntry skip } => new("a skip", $"of entry {skip.Skipped}"),

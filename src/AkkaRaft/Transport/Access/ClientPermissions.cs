@@ -146,7 +146,7 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
         QueryRequest { Query: null } => true,
         QueryRequest { Query: { SerializerId: RaftMessageSerializer.Id, Manifest: RaftMessageSerializer.ReadEventsManifest } } => true,
         QueryRequest { Query: { SerializerId: JournalRecord.RegionSerializerId, Manifest: IdQueryManifest } } => true,
-        RegionRequest { NodeToRemove: "", LostNodes: [] } => true,
+        RegionRequest { NodeToRemove: "", LostNodes: [], Forms: false } => true,
 
         // The sender's own codec has refused this one. The server only sends that refusal back.
         AskMessage { Refusal: not null } => true,
