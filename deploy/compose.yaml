@@ -1,11 +1,15 @@
 # Three akkaraft nodes on one machine. They need certificates in ./tls; see docs/guide/program/containers.md.
 # The mounts are folders, because a container does not see a mounted file being replaced.
+# After the first start, form the cluster once:
+#   docker compose exec raft1 akkaraft form --contact raft1:4051 --timeout 60
 name: akkaraft
 
 x-node: &node
   image: akkaraft:0.1.0
   restart: unless-stopped
   stop_grace_period: 30s
+  # For the commands that an operator runs in the container.
+  environment: { AKKARAFT_TLS_CA: /etc/trust/ca.crt, AKKARAFT_TLS_CERT: /etc/tls/tls.crt, AKKARAFT_TLS_KEY: /etc/tls/tls.key }
   configs:
     - { source: node, target: /etc/akkaraft/node.conf }
   healthcheck:

@@ -1,4 +1,6 @@
 # Three akkaraft nodes. They need the image of deploy/Dockerfile and certificates; see docs/guide/program/containers.md.
+# After the first start, form the cluster once. A job or an init container would also replace lost data with an empty cluster.
+#   kubectl exec akkaraft-0 -- akkaraft form --contact akkaraft-0.akkaraft:4051 --timeout 60
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -118,6 +120,10 @@ spec:
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            # For the commands that an operator runs in the container.
+            - { name: AKKARAFT_TLS_CA, value: /etc/trust/ca.crt }
+            - { name: AKKARAFT_TLS_CERT, value: /etc/tls/$(POD_NAME)/tls.crt }
+            - { name: AKKARAFT_TLS_KEY, value: /etc/tls/$(POD_NAME)/tls.key }
           args:
             - node
             - --config=/etc/akkaraft/node.conf

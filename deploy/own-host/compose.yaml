@@ -1,5 +1,7 @@
 # Three hosts of samples/WebCounter on one machine. They need certificates in ./tls; see docs/guide/host/containers.md.
 # The mounts are folders, because a container does not see a mounted file being replaced.
+# After the first start, form the cluster once:
+#   docker compose exec counter1 akkaraft form --contact counter@counter1:5001 --timeout 60
 name: counter
 
 x-host: &host
@@ -20,6 +22,10 @@ x-settings: &settings
   Raft__Data: /var/lib/counter/data
   Raft__Tls: /etc/tls
   Raft__Trust: /etc/trust
+  # For the commands that an operator runs in the container.
+  AKKARAFT_TLS_CA: /etc/trust/ca.crt
+  AKKARAFT_TLS_CERT: /etc/tls/tls.crt
+  AKKARAFT_TLS_KEY: /etc/tls/tls.key
 
 services:
   counter1:

@@ -1,4 +1,6 @@
 # Three hosts of samples/WebCounter. They need its image and certificates; see docs/guide/host/containers.md.
+# After the first start, form the cluster once. A job or an init container would also replace lost data with an empty cluster.
+#   kubectl exec counter-0 -- akkaraft form --contact counter@counter-0.counter:5001 --timeout 60
 # Gives each pod the name POD.counter.
 apiVersion: v1
 kind: Service
@@ -99,6 +101,10 @@ spec:
             - { name: Raft__Data, value: /var/lib/counter/data }
             - { name: Raft__Tls, value: /etc/tls/$(POD_NAME) }
             - { name: Raft__Trust, value: /etc/trust }
+            # For the commands that an operator runs in the container.
+            - { name: AKKARAFT_TLS_CA, value: /etc/trust/ca.crt }
+            - { name: AKKARAFT_TLS_CERT, value: /etc/tls/$(POD_NAME)/tls.crt }
+            - { name: AKKARAFT_TLS_KEY, value: /etc/tls/$(POD_NAME)/tls.key }
           ports:
             - { name: raft, containerPort: 5001 }
             - { name: http, containerPort: 8080 }
