@@ -77,11 +77,8 @@ public enum ProblemKind
     /// <summary>A TLS certificate has expired, or has less than 30 days and less than a fifth of its lifetime left.</summary>
     CertificateExpires,
 
-    /// <summary><c>akka-raft.members</c> lacks a voter, so the server could form a second cluster if it lost its data.</summary>
-    StaleMemberList,
-
     /// <summary>The server listens at another address than the one in the log.</summary>
-    AddressChanged,
+    AddressChanged = 40,
 
     /// <summary>A server with the same cluster id belongs to another history. See <see cref="RaftStatus.OtherHistories"/>.</summary>
     OtherHistory,

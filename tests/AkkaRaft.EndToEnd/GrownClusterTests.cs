@@ -40,10 +40,8 @@ public sealed class GrownClusterTests : IAsyncLifetime
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
-    public async Task The_founder_warns_about_its_file_and_rejoins_after_it_has_lost_its_disk()
+    public async Task The_founder_rejoins_after_it_has_lost_its_disk()
     {
-        await HealthChecks.AwaitAsync(_httpPort, "/readyz", HttpStatusCode.OK, "akka-raft.members on node1 lacks node2, node3");
-
         // The default is long enough for an idle machine. The test must pass on a busy one too.
         await File.AppendAllTextAsync(_cluster.Nodes[0].ConfigFile, "akka-raft.listen-before-forming = 1m\n");
         await _cluster.LoseDiskAsync(0);

@@ -61,8 +61,7 @@ internal abstract class SingleGroupSubject(Cluster cluster) : Subject(cluster)
             return "does not answer the application";
         }
 
-        // After a node was added, the others warn until their next start.
-        if (status.Problems.FirstOrDefault(problem => problem.Kind != ProblemKind.StaleMemberList) is { } found)
+        if (status.Problems is [var found, ..])
         {
             return $"reports {found.Kind}: {found.Description}";
         }

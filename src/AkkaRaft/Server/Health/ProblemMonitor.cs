@@ -242,15 +242,6 @@ internal sealed class ProblemMonitor(
                 + " Check the clocks of all members");
         }
 
-        var unlisted = server.Protocol.Configuration.Voters.Except(setup.Settings.Members.Select(member => member.Id)).ToList();
-        if (unlisted.Count > 0 && !setup.Settings.Join && server.Protocol.Configuration.IsMember(Id))
-        {
-            yield return new(
-                ProblemKind.StaleMemberList,
-                $"akka-raft.members on {Id} lacks {string.Join(", ", unlisted)}. If the listed servers lose their data while the others"
-                + $" are unreachable, they form a second cluster. Set akka-raft.join = on for the next start of {Id}");
-        }
-
         if (peers.Directory.OutdatedOwnAddress() is var (logged, actual))
         {
             // The leader cannot reach this server, so the command needs other contacts too.

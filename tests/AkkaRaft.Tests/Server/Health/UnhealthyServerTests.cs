@@ -286,18 +286,15 @@ public sealed class UnhealthyServerTests : LedgerKit
     }
 
     [Fact]
-    public async Task A_founder_warns_once_its_member_list_lacks_a_voter()
+    public async Task A_member_list_that_lacks_an_added_voter_is_no_problem()
     {
         await Deposit(1);
-        Assert.Empty(KindsOn(Members[0]));
 
         await AddNewcomer();
         await Await(() => Status(Newcomer).Membership == MembershipStatus.Voter, "the newcomer to vote");
         await AwaitConvergence();
 
-        var warning = Assert.Single(Status(Members[0]).Problems);
-        Assert.Equal((ProblemKind.StaleMemberList, false), (warning.Kind, warning.MakesUnhealthy));
-        Assert.Contains("lacks node4", warning.Description);
+        Assert.Empty(KindsOn(Members[0]));
         Assert.Empty(KindsOn(Newcomer));
     }
 
