@@ -81,6 +81,45 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: akkaraft }
 ---
+# A rollout never takes away the majority. By itself, it ignores the disruption budget and the pods that it has not reached yet.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: akkaraft-rollout
+spec:
+  paramKind: { apiVersion: apps/v1, kind: StatefulSet }
+  matchConstraints:
+    objectSelector:
+      matchLabels: { app.kubernetes.io/name: akkaraft }
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods] }
+  matchConditions:
+    # An operator can always delete a pod.
+    - name: by-the-controller
+      expression: >-
+        request.userInfo.username in ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager']
+    # The controller also deletes a pod that has failed, to start it again.
+    - name: running
+      expression: oldObject.status.phase == 'Running'
+  variables:
+    - name: readyOthers
+      expression: >-
+        params.status.?readyReplicas.orValue(0)
+        - oldObject.status.?conditions.orValue([]).filter(each, each.type == 'Ready' && each.status == 'True').size()
+  validations:
+    - expression: variables.readyOthers >= params.spec.replicas - 1
+      message: the rollout waits until all other pods are ready
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: akkaraft-rollout
+spec:
+  policyName: akkaraft-rollout
+  validationActions: [Deny]
+  # The StatefulSet in the pod's namespace.
+  paramRef: { name: akkaraft, parameterNotFoundAction: Allow }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -89,7 +128,7 @@ spec:
   serviceName: akkaraft
   # Changing this number does not change the members. See docs/guide/program/containers.md.
   replicas: 3
-  # A new cluster forms only when all members run.
+  # No pod is ready by itself, so all must start at once.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: akkaraft }

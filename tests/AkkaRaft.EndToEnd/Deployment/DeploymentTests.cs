@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
@@ -156,13 +155,7 @@ public sealed class DeploymentTests : IDisposable
 
         return created;
 
-        Task<JsonNode> CreateAsync(string document)
-        {
-            var type = Regex.Match(document, @"^apiVersion: (\S+)\nkind: (\S+)", RegexOptions.Multiline).Groups;
-            var api = type[1].Value == "v1" ? "/api/v1" : $"/apis/{type[1]}";
-            var collection = type[2].Value == "NetworkPolicy" ? "networkpolicies" : $"{type[2].Value.ToLowerInvariant()}s";
-            return kubernetes.CreateAsync($"{api}/namespaces/shop/{collection}", document);
-        }
+        Task<JsonNode> CreateAsync(string document) => kubernetes.CreateInAsync("shop", document);
     }
 
     /// <summary>kube-apiserver checks each object alone, and none of the references between them.</summary>

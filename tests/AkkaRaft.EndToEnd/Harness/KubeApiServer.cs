@@ -4,15 +4,17 @@ using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>A real kube-apiserver on loopback, with a client that may do everything. No controller or kubelet runs.</summary>
+/// <summary>A real kube-apiserver on loopback, with a client that may do everything. No kubelet runs.</summary>
 internal sealed class KubeApiServer : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly RunningProgram _process;
+    private readonly string _controllerToken = RandomNumberGenerator.GetHexString(32);
 
     private KubeApiServer(IEnumerable<string> etcdUrls, string[] flags)
     {
@@ -21,7 +23,8 @@ internal sealed class KubeApiServer : IDisposable
         using var accounts = RSA.Create(2048);
         _folder.File("accounts.key", accounts.ExportRSAPrivateKeyPem());
         var token = RandomNumberGenerator.GetHexString(32);
-        _folder.File("tokens", $"{token},admin,1,system:masters\n");
+        _folder.File("tokens", $"{token},admin,1,system:masters\n{_controllerToken},system:kube-controller-manager,2\n");
+        _folder.File("ca.pem", authority.Pem);
         var port = Ports.Free(1)[0];
         _process = new RunningProgram(
             _folder.Path,
@@ -65,6 +68,45 @@ internal sealed class KubeApiServer : IDisposable
             server.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Starts the real controller of StatefulSets, under its own service account as in a usual cluster.</summary>
+    public RunningProgram StartStatefulSetController()
+    {
+        var config = _folder.File("controller.yaml", $$"""
+            apiVersion: v1
+            kind: Config
+            current-context: test
+            contexts: [{ name: test, context: { cluster: test, user: test } }]
+            clusters: [{ name: test, cluster: { server: "{{Http.BaseAddress}}", certificate-authority: ca.pem } }]
+            users: [{ name: test, user: { token: "{{_controllerToken}}" } }]
+            """);
+        return new RunningProgram(
+            _folder.Path,
+            [
+                "kube-controller-manager", $"--kubeconfig={config}", "--controllers=statefulset,serviceaccount",
+                "--use-service-account-credentials", "--leader-elect=false", "--secure-port=0",
+            ]);
+    }
+
+    /// <summary>Returns what the controller of StatefulSets would be told if it deleted an object. Nothing is deleted.</summary>
+    public async Task<string> TryDeleteAsControllerAsync(string path)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Delete, $"{path}?dryRun=All");
+        request.Headers.Add("Impersonate-User", "system:serviceaccount:kube-system:statefulset-controller");
+        using var response = await Http.SendAsync(request);
+        return await response.Content.ReadAsStringAsync();
+    }
+
+    /// <summary>Creates an object of a manifest, in a namespace if its kind has one.</summary>
+    /// <inheritdoc cref="CreateAsync" />
+    public Task<JsonNode> CreateInAsync(string space, string yaml)
+    {
+        var type = Regex.Match(yaml, @"^apiVersion: (\S+)\nkind: (\S+)", RegexOptions.Multiline).Groups;
+        var api = type[1].Value == "v1" ? "/api/v1" : $"/apis/{type[1]}";
+        var collection = $"{type[2].Value.ToLowerInvariant()}s".Replace("policys", "policies");
+        var hasNamespace = !api.Contains("admissionregistration");
+        return CreateAsync(hasNamespace ? $"{api}/namespaces/{space}/{collection}" : $"{api}/{collection}", yaml);
     }
 
     /// <summary>Creates an object from YAML or JSON, and returns it as stored.</summary>
