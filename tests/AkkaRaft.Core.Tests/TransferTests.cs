@@ -10,6 +10,8 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>Leadership transfer (dissertation, section 3.10).</summary>
 public class TransferTests
 {
+    private static readonly PreVote StillSyncing = new(S3, S1, T(2), I(1), T(2)) { LeadershipTransfer = true };
+
     [Fact]
     public void A_named_server_that_has_all_entries_is_told_to_campaign_at_once()
     {
@@ -130,19 +132,39 @@ public class TransferTests
         Assert.Equal(RaftRole.Leader, scene.Server.Role);
     }
 
+    /// <summary>Regression: silence was taken for a slow sync, so a dead target held the writes back for three seconds.</summary>
     [Fact]
-    public void A_target_that_falls_silent_may_be_syncing_its_term_and_is_awaited_until_that_would_be_a_stall()
+    public void A_target_that_falls_silent_is_given_up_after_one_election_timeout() =>
+        Assert.Equal(Settings.ElectionTimeoutMax, TimeUntilGivenUp(fromTarget: _ => null));
+
+    [Fact]
+    public void A_target_that_says_it_is_syncing_its_term_is_awaited_until_that_would_be_a_stall() =>
+        Assert.Equal(Settings.MaxWriteStall, TimeUntilGivenUp(fromTarget: _ => StillSyncing));
+
+    [Fact]
+    public void A_target_that_dies_while_it_syncs_its_term_is_given_up_one_election_timeout_later()
     {
-        var scene = Scene.ReadyLeader();
-        var askedAt = scene.Now;
-        scene.Transfer(9, S3);
+        var diesAt = 3 * Settings.HeartbeatInterval;
 
-        while (!scene.HeartbeatTimeout().OfType<Reply>().Any() && scene.Now - askedAt < 2 * Settings.MaxWriteStall)
-        {
-            scene.Accept(S2, 1);
-        }
+        Assert.Equal(diesAt + Settings.ElectionTimeoutMax, TimeUntilGivenUp(fromTarget: time => time <= diesAt ? StillSyncing : null));
+    }
 
-        Assert.Equal(Settings.MaxWriteStall, scene.Now - askedAt);
+    [Fact]
+    public void A_target_that_campaigns_because_it_cannot_hear_the_leader_gets_no_more_time() =>
+        Assert.Equal(Settings.ElectionTimeoutMax, TimeUntilGivenUp(fromTarget: _ => StillSyncing with { LeadershipTransfer = false }));
+
+    [Fact]
+    public void A_target_answers_its_former_leader_in_the_former_term_until_its_new_term_is_durable()
+    {
+        var scene = Scene.ReadyFollower();
+        var heartbeat = new AppendEntries(S2, S1, T(1), I(0), T(0), [], I(0), 2);
+        scene.Receive(new TimeoutNow(S2, S1, T(1)));
+
+        var sent = Assert.Single(scene.Receive(heartbeat).OfType<Send>()).Message;
+
+        Assert.True(sent is PreVote { LeadershipTransfer: true } && sent.Term == T(1) && sent.To == S2, $"It sent {sent}.");
+        scene.DiskCatchesUp();
+        Assert.IsType<AppendEntriesReply>(Assert.Single(scene.Receive(heartbeat).OfType<Send>()).Message);
     }
 
     [Fact]
@@ -353,5 +375,23 @@ public class TransferTests
         }
 
         return effects;
+    }
+
+    /// <summary>Transfers to s3, and returns when the leader gives up. After each heartbeat, s3 may send a message.</summary>
+    private static TimeSpan TimeUntilGivenUp(Func<TimeSpan, RaftMessage?> fromTarget)
+    {
+        var scene = Scene.ReadyLeader();
+        var askedAt = scene.Now;
+        scene.Transfer(9, S3);
+        while (!scene.HeartbeatTimeout().OfType<Reply>().Any() && scene.Now - askedAt < 2 * Settings.MaxWriteStall)
+        {
+            scene.Accept(S2, 1);
+            if (fromTarget(scene.Now - askedAt) is { } message)
+            {
+                scene.Receive(message);
+            }
+        }
+
+        return scene.Now - askedAt;
     }
 }

@@ -8,6 +8,7 @@ internal sealed class LeadershipTransfer(ServerState state, ServerId target, IRe
     private readonly List<Proposal> _heldBack = [];
 
     private long _heldBackBytes;
+    private TimeSpan? _askedAt;
 
     public ServerId Target => target;
 
@@ -21,15 +22,29 @@ internal sealed class LeadershipTransfer(ServerState state, ServerId target, IRe
     /// <summary>Whether the leader appends a last digest before it asks the target.</summary>
     public bool AwaitsDigest { get; set; }
 
-    public bool IsAsked { get; private set; }
+    public bool IsAsked => _askedAt is not null;
 
     public IReadOnlyList<Proposal> HeldBack => _heldBack;
 
     /// <summary>Gives the target another election timeout, because it must sync its term before it can ask for votes.</summary>
     public void OnAsked()
     {
-        IsAsked = true;
+        _askedAt = state.Now;
         Deadline = state.Now + state.Options.ElectionTimeoutMax;
+    }
+
+    /// <summary>
+    /// Waits longer for a target that is still syncing its term, until that would be a stall. New entries would make it lose the election
+    /// that it has started.
+    /// </summary>
+    public void OnSyncing(ServerId server, Term term)
+    {
+        if (server == target && term == Term && _askedAt is { } askedAt)
+        {
+            var stallsAt = askedAt + state.Options.MaxWriteStall;
+            var next = state.Now + state.Options.ElectionTimeoutMax;
+            Deadline = next < stallsAt ? next : stallsAt;
+        }
     }
 
     public void Answer()

@@ -140,7 +140,7 @@ internal sealed class LeadershipTransfers(
     /// <summary>Aborts the transfer if it has timed out or is unwanted, and returns the proposals that were held back during it.</summary>
     public Propose? GiveUpIfDue()
     {
-        if (Current is not { } transfer || (!HasTimedOut(transfer) && !IsUnwanted(transfer)))
+        if (Current is not { } transfer || (state.Now < transfer.Deadline && !IsUnwanted(transfer)))
         {
             return null;
         }
@@ -167,20 +167,6 @@ internal sealed class LeadershipTransfers(
             HasSentTimeoutNow = true;
             state.Post(new TimeoutNow(state.Id, id, state.CurrentTerm));
         }
-    }
-
-    private bool HasTimedOut(LeadershipTransfer transfer) => state.Now >= transfer.Deadline && !TargetMayBeSyncing(transfer);
-
-    /// <summary>A target is silent while it syncs its new term. New entries would make it lose the election that it has started.</summary>
-    private bool TargetMayBeSyncing(LeadershipTransfer transfer)
-    {
-        if (!transfer.IsAsked || progress.Of(transfer.Target) is not { } target)
-        {
-            return false;
-        }
-
-        var silence = state.Now - target.Contact.Last;
-        return silence >= state.Options.ElectionTimeoutMin && silence < state.Options.MaxWriteStall;
     }
 
     /// <summary>

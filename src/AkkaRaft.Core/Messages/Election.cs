@@ -8,6 +8,12 @@ public sealed record PreVote(ServerId From, ServerId To, Term Term, LogIndex Las
 {
     /// <summary>The receiver's incarnation (data directory id) according to the sender's log, or 0 if unknown.</summary>
     public long ToIncarnation { get; init; }
+
+    /// <summary>
+    /// Whether the target of a leadership transfer only tells its former leader that it is still syncing the next term. That needs no
+    /// reply. An earlier build refuses it like any pre-vote, which does no harm.
+    /// </summary>
+    internal bool LeadershipTransfer { get; init; }
 }
 
 /// <summary>Answers a <see cref="PreVote"/>. It echoes the request's term so that stale replies can be ignored.</summary>

@@ -12,6 +12,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
 {
     private readonly Dictionary<ServerId, bool> _preVotes = [];
     private readonly TimeSpan _startedAt = state.Now;
+    private bool _isTransfer;
 
     /// <summary>
     /// The votes for this server in its current term. A pre-candidate takes them over from the election that has timed out, and keeps
@@ -22,6 +23,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     /// <summary>Resets the election timer, and sends RequestVote to all other voters (Raft paper, figure 2).</summary>
     public void RequestVotes(bool isTransfer)
     {
+        _isTransfer = isTransfer;
         AwaitOutcome();
         var term = State.CurrentTerm;
         var log = State.Log;
@@ -60,6 +62,9 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
                 // Another server has won this term.
                 Server.BecomeFollower(State.CurrentTerm, received.Message.From).Handle(input);
                 break;
+            case MessageReceived { Message: AppendEntries heartbeat } when IsAwaitedBySenderOf(heartbeat):
+                AskForMoreTime(heartbeat);
+                break;
             case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !Votes.ContainsKey(State.Id):
                 // The vote requests were held until this write was durable, so the election timeout starts now.
                 AwaitOutcome();
@@ -95,6 +100,16 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
             State.Timer.Hurry(2 * State.Options.HeartbeatInterval, 2 * State.Options.HeartbeatInterval);
         }
     }
+
+    private bool IsAwaitedBySenderOf(AppendEntries heartbeat) =>
+        _isTransfer && !State.Writes.TermAndVoteAreDurable && heartbeat.Term.Next == State.CurrentTerm;
+
+    /// <summary>
+    /// Tells the leader that has asked for this election that a slow disk is holding it up. The leader could not tell that from a crash,
+    /// because all messages of the new term wait for the disk. This one has the former term, and promises nothing, so it need not wait.
+    /// </summary>
+    private void AskForMoreTime(AppendEntries heartbeat) => State.Emit(new Send(
+        new PreVote(State.Id, heartbeat.From, heartbeat.Term, State.Log.LastIndex, State.Log.LastTerm) { LeadershipTransfer = true }));
 
     /// <summary>
     /// Sets the timeout. After a pre-vote, the voters are known to be willing, so a candidate waits for a whole election timeout. A

@@ -128,6 +128,9 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case MessageReceived { Message: ReadIndexRequest request } when Followers.Of(request.From) is not null:
                 OnRead(new PendingRead(null, request.From, request.ReadContext));
                 break;
+            case MessageReceived { Message: PreVote { LeadershipTransfer: true } syncing }:
+                _transfers.Current?.OnSyncing(syncing.From, syncing.Term);
+                break;
             case MessageReceived { Message: AppendEntries or InstallSnapshot } received when received.Message.Term == State.CurrentTerm:
                 State.Require(false, $"{received.Message.From} also claims to lead this term");
                 break;

@@ -16,6 +16,8 @@ internal static class InnocentScenarios
         new("deposed-leader-crashes-with-a-snapshot-and-wrong-entries", DeposedLeaderCrashesWithSnapshotAndWrongEntries),
         new("only-electable-server-waits-for-a-slow-voter", OnlyElectableServerWaitsForSlowVoter),
         new("transfer-on-slow-disks-reaches-its-target", TransferOnSlowDisksReachesItsTarget),
+        new("transfer-waits-for-a-target-whose-sync-exceeds-a-timeout", TransferWaitsForTargetWhoseSyncExceedsTimeout),
+        new("transfer-to-a-silent-target-holds-writes-for-one-timeout", TransferToSilentTargetHoldsWritesForOneTimeout),
         new("added-member-ignores-a-survivor-of-its-former-cluster", AddedMemberIgnoresSurvivorOfItsFormerCluster),
         new("second-cluster-resumes-after-a-restart-once-the-first-is-gone", SecondClusterResumesOnceTheFirstIsGone),
         new("two-lists-without-a-common-member-form-two-clusters", TwoListsWithoutCommonMemberFormTwoClusters),
@@ -131,6 +133,42 @@ internal static class InnocentScenarios
         var term = leader.Core!.CurrentTerm;
         stage.Await(() => target.IsLeader, LongEnough, "the target leads");
         stage.Check(target.Core!.CurrentTerm == term.Next, "one election was enough");
+        stage.End();
+    }
+
+    private static void TransferWaitsForTargetWhoseSyncExceedsTimeout(Script script)
+    {
+        var stage = script.Stage(3);
+        var leader = stage.StartWithLeader();
+        var target = stage.Others(leader).First();
+        stage.RunFor(Duration.Second);
+        target.ExtraSyncTime = 2 * leader.Options.ElectionTimeoutMax.Ticks;
+        var term = leader.Core!.CurrentTerm;
+
+        stage.World.Administrator.Transfer(leader, target.Id);
+        stage.Await(() => target.Core!.CurrentTerm == term.Next, LongEnough, "the target begins its term");
+        stage.Ask(leader, new WriteRegister("x", "meanwhile"));
+
+        stage.Await(() => target.IsLeader, LongEnough, "the target leads");
+        stage.Check(target.Core!.CurrentTerm == term.Next, "one election was enough");
+        stage.End();
+    }
+
+    private static void TransferToSilentTargetHoldsWritesForOneTimeout(Script script)
+    {
+        var stage = script.Stage(3);
+        var leader = stage.StartWithLeader();
+        var target = stage.Others(leader).First();
+        stage.RunFor(Duration.Second);
+        target.Pause();
+
+        stage.World.Administrator.Transfer(leader, target.Id);
+        stage.RunFor(5 * Duration.Millisecond);
+        stage.Ask(leader, new WriteRegister("x", "meanwhile"));
+
+        var limit = leader.Options.ElectionTimeoutMax + (2 * leader.Options.HeartbeatInterval);
+        stage.Await(() => leader.StateMachine.Read("x").Value == "meanwhile", limit.Ticks, "the write is applied");
+        target.Resume();
         stage.End();
     }
 
