@@ -29,7 +29,7 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
 
     public bool RunsOnNode(ServerId id, Address node) => false;
 
-    public void NoteLeader(ServerId id, IActorRef sender)
+    public void TrustAddress(ServerId id, IActorRef sender)
     {
     }
 

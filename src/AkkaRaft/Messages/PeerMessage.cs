@@ -18,6 +18,9 @@ internal abstract record PeerMessage(string ClusterId, RaftMessage Message) : IR
     /// <summary>True if the sender's recent requests to this receiver got no reply.</summary>
     public bool IsUnheard { get; init; }
 
+    /// <summary>Whether a candidate runs at the address that its own log has for it. A copy of its data elsewhere does not.</summary>
+    public bool IsAtLoggedAddress { get; init; }
+
     /// <summary>The largest frame that the sender's node accepts, or 0 if it does not say.</summary>
     public int FrameBytes { get; init; }
 

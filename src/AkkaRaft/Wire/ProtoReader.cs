@@ -173,6 +173,7 @@ internal static partial class ProtoReader
             Start = Number(received.Start),
             History = Number(received.History),
             IsUnheard = received.IsUnheard,
+            IsAtLoggedAddress = received.IsAtLoggedAddress,
             FrameBytes = received.FrameBytes,
             Version = received.Version,
             LatestFormat = received.LatestFormat,

@@ -148,6 +148,7 @@ internal static partial class ProtoWriter
         result.Version = sent.Version;
         result.LatestFormat = sent.LatestFormat;
         result.IsUnheard = sent.IsUnheard;
+        result.IsAtLoggedAddress = sent.IsAtLoggedAddress;
         result.FrameBytes = sent.FrameBytes;
         result.TraceParent = sent.TraceParent ?? "";
         return result;

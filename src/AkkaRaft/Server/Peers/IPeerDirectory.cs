@@ -27,8 +27,8 @@ internal interface IPeerDirectory
 
     bool RunsOnNode(ServerId id, Address node);
 
-    /// <summary>Records that a peer has spoken as the leader from this sender's address.</summary>
-    void NoteLeader(ServerId id, IActorRef sender);
+    /// <summary>Accepts a peer's messages from this sender's address too, because the known one may be outdated.</summary>
+    void TrustAddress(ServerId id, IActorRef sender);
 
     void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies);
 

@@ -33,10 +33,9 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
             return false;
         }
 
-        // A majority has elected the sender of these messages, so it is no impostor.
-        if (message is AppendEntries or InstallSnapshot && message.Term >= server.CurrentTerm)
+        if (MayKnowItsAddressBetter(received))
         {
-            directory.NoteLeader(message.From, sender);
+            directory.TrustAddress(message.From, sender);
         }
 
         return directory.MatchesSender(message.From, sender)
@@ -45,6 +44,21 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
 
     public bool Accepts(Forwarding forwarding) => Accepts(
         WhyDropped(forwarding.ClusterId, forwarding.From, forwarding.To, mayBeUnknownNode: false));
+
+    /// <summary>
+    /// Whether the sender may have moved while this server was down. A majority has elected a leader, so it is no impostor. A candidate
+    /// with a newer log may have the entry that moves it, and it cannot send that entry before it has this server's vote.
+    /// </summary>
+    private bool MayKnowItsAddressBetter(PeerMessage received) => received.Message switch
+    {
+        AppendEntries or InstallSnapshot => received.Message.Term >= server.CurrentTerm,
+        PreVote request => received.IsAtLoggedAddress && IsNewerLog(request.LastLogTerm, request.LastLogIndex),
+        RequestVote request => received.IsAtLoggedAddress && IsNewerLog(request.LastLogTerm, request.LastLogIndex),
+        _ => false,
+    };
+
+    private bool IsNewerLog(Term lastTerm, LogIndex lastIndex) =>
+        lastTerm > server.Protocol.LastLogTerm || (lastTerm == server.Protocol.LastLogTerm && lastIndex > server.Protocol.LastLogIndex);
 
     private bool Accepts(string? whyDropped)
     {

@@ -118,18 +118,14 @@ internal sealed class PeerDirectory(
             discovery.Senders[id] = address;
         }
 
-        return peer is not { Address.HasGlobalScope: true } || address == peer.LeadsFrom;
+        return peer is not { Address.HasGlobalScope: true } || address == peer.Trusted;
     }
 
-    /// <summary>
-    /// Accepts a leader at another address than the known one. The leader may have moved while this server was down, and only its entries
-    /// can say so.
-    /// </summary>
-    public void NoteLeader(ServerId id, IActorRef sender)
+    public void TrustAddress(ServerId id, IActorRef sender)
     {
         if (PeerOf(id) is { } peer)
         {
-            peer.LeadsFrom = sender.Path.Address;
+            peer.Trusted = sender.Path.Address;
         }
     }
 
@@ -222,8 +218,8 @@ internal sealed class PeerDirectory(
 
         public Address? Address => path?.Address;
 
-        /// <summary>The address from which the peer last spoke as the leader.</summary>
-        public Address? LeadsFrom { get; set; }
+        /// <summary>The address from which the peer last spoke as the leader, or as a candidate with a newer log.</summary>
+        public Address? Trusted { get; set; }
 
         public AssociationMonitor Watch { get; } = new(timeout);
 

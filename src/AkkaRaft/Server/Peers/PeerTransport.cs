@@ -44,6 +44,7 @@ internal sealed class PeerTransport(
             Start = StartCheck.Start,
             History = server.Protocol.History,
             IsUnheard = directory.IsUnheard(message.To),
+            IsAtLoggedAddress = message is PreVote or RequestVote && directory.OutdatedOwnAddress() is null,
             FrameBytes = FrameSizes.Own,
             Version = FormatNeededFor(message),
             LatestFormat = ClusterFormat.Latest,
