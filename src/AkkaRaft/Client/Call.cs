@@ -75,6 +75,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null) : 
     /// <summary>When the client last asked whether the server has the latest attempt, or null.</summary>
     public TimeSpan? CheckedAt { get; set; }
 
+    /// <summary>When the client sent the first probe that the leader of the latest attempt has not answered, or null.</summary>
+    public TimeSpan? ProbedAt { get; set; }
+
     /// <summary>How many attempts a server has reported as lost.</summary>
     public int Losses { get; set; }
 
@@ -123,9 +126,10 @@ internal sealed class Call(ClientRequest request, string? contactPath = null) : 
     /// <summary>Records that the call is sent to a path, or to the leader if the path is null.</summary>
     public void BeginAttempt(TimeSpan now, string? path, KnownLeader leader)
     {
-        Attempt = new Attempt(Attempt.Count + 1, now, path, leader.Term, leader.History);
+        Attempt = new Attempt(Attempt.Count + 1, now, path, leader.Id, leader.Term, leader.History);
         WaitsAtServer = false;
         CheckedAt = null;
+        ProbedAt = null;
     }
 
     public void Succeed(CallResult outcome)
@@ -168,8 +172,8 @@ internal sealed class Call(ClientRequest request, string? contactPath = null) : 
     }
 }
 
-/// <summary>One sending of a call, with the leader's term and history at that time. <c>SentTo</c> is null for the leader.</summary>
-internal readonly record struct Attempt(int Count, TimeSpan SentAt, string? SentTo, Term Term, long History);
+/// <summary>One sending of a call, with the leader, its term and its history at that time. <c>SentTo</c> is null for the leader.</summary>
+internal readonly record struct Attempt(int Count, TimeSpan SentAt, string? SentTo, ServerId? Leader, Term Term, long History);
 
 /// <summary>The pause before the next attempt, and when it ends.</summary>
 internal readonly record struct Backoff(TimeSpan Delay, TimeSpan Until);

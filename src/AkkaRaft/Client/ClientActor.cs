@@ -19,6 +19,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>How long a server may be silent before local reads go elsewhere, and how often waiting queries probe.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a former leader may ignore probes before the client gives up the calls that it cannot send again.</summary>
+    private static readonly TimeSpan FormerLeaderTimeout = TimeSpan.FromMilliseconds(500);
+
     /// <summary>How often each client asks for the members. All of them can be replaced while it is idle, or reads only locally.</summary>
     private static readonly TimeSpan IdleMembersInterval = TimeSpan.FromSeconds(10);
 
@@ -310,6 +313,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             _lastAnswer = now;
         }
 
+        foreach (var call in _calls.Sent.Values.Where(call => call.Attempt.Leader == status.Server && status.DownReason is null))
+        {
+            call.ProbedAt = null;
+        }
+
         if (Leader.Path is null)
         {
             return;
@@ -357,7 +365,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
         var isProbeOld = HasPassed(Timeout, since: _lastProbe);
-        if (IsLeaderUnresponsive(now) || Leader.IsInDoubt
+        if (IsLeaderUnresponsive(now) || Leader.IsInDoubt || _calls.Sent.Values.Any(DependsOnFormerLeader)
             || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
             Probe();
@@ -411,6 +419,10 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             _contacts.AskForStatus(Now, only: _settings.AsksOneFirst && _lastProbe is null ? _contacts.First : null);
             _lastProbe = Now;
+            foreach (var call in _calls.Sent.Values)
+            {
+                call.ProbedAt ??= _lastProbe;
+            }
         }
     }
 
@@ -435,9 +447,23 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return false;
         }
 
-        var isFormer = attempt.Term < Leader.Term || (attempt.History != 0 && attempt.History != Leader.History);
+        if (DependsOnFormerLeader(call))
+        {
+            return IsCutOff(call) || (call.ProbedAt is { } probedAt && now - probedAt >= FormerLeaderTimeout);
+        }
+
+        var isFormer = attempt.Term < Leader.Term || IsOfFormerHistory(attempt);
         return isFormer && (now - attempt.SentAt >= _settings.ProbeInterval || IsCutOff(call));
     }
+
+    /// <summary>
+    /// Whether only a former leader can say what has become of a call. It still answers what it has committed, forwards what it has held
+    /// back, and reports the rest as indeterminate. So the client waits while that server responds.
+    /// </summary>
+    private bool DependsOnFormerLeader(Call call) =>
+        call is { IsRepeatable: false, Attempt.SentTo: null } && call.Attempt.Term < Leader.Term && !IsOfFormerHistory(call.Attempt);
+
+    private bool IsOfFormerHistory(Attempt attempt) => attempt.History != 0 && attempt.History != Leader.History;
 
     /// <summary>Whether the call was sent to the leader before its connection ended.</summary>
     private bool IsCutOff(Call call) => call.Attempt.SentTo is null && call.Attempt.SentAt <= _disconnectedAt;

@@ -95,6 +95,25 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
         Assert.Contains("term", failure.Message);
     }
 
+    /// <summary>Regression: the client gave these commands up at the new term, although their former leader was about to answer.</summary>
+    [Fact]
+    public async Task Without_a_session_slow_commands_get_their_results_across_a_transfer()
+    {
+        using var client = CreateClient(settings => settings with { Session = false });
+        await Await(client.ProposeAsync<long>(1L));
+        var leader = await AwaitLeader();
+        var committed = Status(leader).CommitIndex + 8;
+        HoldStateMachine(leader);
+        var slow = Enumerable.Range(0, 8).Select(_ => client.ProposeAsync<long>(1L)).ToList();
+        await Await(() => Status(leader).CommitIndex >= committed, "the commands to be committed and held");
+
+        await Await(client.TransferLeadershipAsync(Servers.First(server => server != leader)));
+        await Advance(TimeSpan.FromSeconds(1));
+        ReleaseStateMachine(leader);
+
+        Assert.Equal([2, 3, 4, 5, 6, 7, 8, 9], (await Await(Task.WhenAll(slow))).Select(each => each.Result));
+    }
+
     /// <summary>Regression: a proposal went to the dead leader that followers still reported, so its outcome was indeterminate.</summary>
     [Fact]
     public async Task Without_a_session_nothing_is_sent_to_a_leader_that_only_other_servers_report()
