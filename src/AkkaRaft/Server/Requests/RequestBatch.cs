@@ -136,9 +136,12 @@ internal sealed class RequestBatch(
         }
 
         var history = server.Protocol.History;
-        if (message.History != 0 && history != 0 && message.History != history)
+        if (message.History != 0 && message.History != history)
         {
-            return Rejection.Of(RejectionReason.OtherHistory, $"its history is {history:x}, but the client's is {message.History:x}");
+            // A server without a history may have lost its disk, and would answer a local read from an empty state.
+            return history == 0
+                ? Rejection.Of(RejectionReason.NotAMember)
+                : Rejection.Of(RejectionReason.OtherHistory, $"its history is {history:x}, but the client's is {message.History:x}");
         }
 
         return IsClosed ? Rejection.Of(RejectionReason.ShuttingDown) : null;
