@@ -97,6 +97,12 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Whether an operator began the history with restored or recovered data.</summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>
+    /// The history in which the cluster was formed, before any restore or recovery. It is 0 if the server has no data, or runs a build that
+    /// does not report it.
+    /// </summary>
+    internal long FirstHistory { get; init; }
+
     /// <summary>The server's lasting problems; empty if it has none. A stopped server says why in <see cref="DownReason"/>.</summary>
     public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
 

@@ -108,6 +108,9 @@ internal sealed class ProtocolView(
     /// <summary>Whether the history began with restored or recovered data.</summary>
     public bool IsRestored => state.History.IsRestored;
 
+    /// <inheritdoc cref="HistoryState.First" />
+    public long FirstHistory => state.History.First;
+
     /// <summary>The older history that has stopped this server (<see cref="UnhealthyReasons.SecondCluster"/>), or null.</summary>
     public HistoryFound? OlderHistory => state.History.OlderHistory;
 

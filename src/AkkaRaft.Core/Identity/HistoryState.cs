@@ -33,6 +33,9 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     /// </summary>
     public bool IsRestored => Id != 0 && !IsNew && (state.Configuration.IsRestored || state.Configuration.History != Id);
 
+    /// <summary>The configuration's <see cref="ClusterConfiguration.FirstHistory"/>, or 0 while this server has no data.</summary>
+    public long First => state.Configuration.FirstHistory != 0 || IsNew ? state.Configuration.FirstHistory : Id;
+
     /// <summary>The older history that has stopped this one, or null. See <see cref="NoteRequestFrom"/>.</summary>
     public HistoryFound? OlderHistory { get; private set; }
 

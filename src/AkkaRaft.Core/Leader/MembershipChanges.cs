@@ -103,7 +103,7 @@ internal sealed class MembershipChanges(
     /// </summary>
     public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History.Id || state.Configuration.IsJoint
         ? null
-        : state.Configuration with { History = state.History.Id, IsRestored = true };
+        : state.Configuration with { History = state.History.Id, IsRestored = true, Origin = state.Configuration.FirstHistory };
 
     /// <summary>Returns the configuration with a later <see cref="ClusterFormat"/> if every member reads that, or null.</summary>
     /// <remarks>No member can be added between this check and its entry, because both are changes of the configuration.</remarks>

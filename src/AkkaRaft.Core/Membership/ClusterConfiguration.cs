@@ -80,6 +80,15 @@ public sealed record ClusterConfiguration
     /// </summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>
+    /// In a restored or recovered history, the <see cref="FirstHistory"/> of its data. It is 0 in any other, and if an earlier build has
+    /// dropped it. Only clients use it, so servers may disagree about it.
+    /// </summary>
+    internal long Origin { get; init; }
+
+    /// <summary>The history in which empty servers formed this cluster. All restores and recoveries of its data keep it.</summary>
+    internal long FirstHistory => Origin != 0 ? Origin : History;
+
     /// <summary>The empty servers that have formed the cluster, sorted. It never changes, even if they are removed.</summary>
     public ImmutableArray<ServerId> Founders { get; init; } = [];
 
@@ -128,8 +137,8 @@ public sealed record ClusterConfiguration
         other is not null && Voters.SequenceEqual(other.Voters) && OutgoingVoters.SequenceEqual(other.OutgoingVoters)
         && Learners.SequenceEqual(other.Learners) && Addresses.SequenceEqual(other.Addresses)
         && Promotable.SequenceEqual(other.Promotable) && Incarnations.SequenceEqual(other.Incarnations)
-        && History == other.History && IsRestored == other.IsRestored && Founders.SequenceEqual(other.Founders) && Format == other.Format
-        && AwaitsMajority == other.AwaitsMajority;
+        && History == other.History && IsRestored == other.IsRestored && Origin == other.Origin
+        && Founders.SequenceEqual(other.Founders) && Format == other.Format && AwaitsMajority == other.AwaitsMajority;
 
     /// <inheritdoc />
     public override int GetHashCode() => Members.Aggregate(Voters.Length, (hash, member) => HashCode.Combine(hash, member));

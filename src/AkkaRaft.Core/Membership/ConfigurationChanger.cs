@@ -119,6 +119,7 @@ internal static class ConfigurationChanger
         {
             History = source.History,
             IsRestored = source.IsRestored,
+            Origin = source.Origin,
             Founders = source.Founders,
             Format = source.Format,
             AwaitsMajority = source.AwaitsMajority,

@@ -70,6 +70,7 @@ internal sealed class ClusterBootstrap
             [_settings.ServerId], [], others, addresses, promotable: others, [KeyValuePair.Create(_settings.ServerId, Owner.Incarnation)])
         {
             History = former.History,
+            Origin = former.Origin,
             Format = former.Format,
         };
         return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members.AwaitingMajority()))]);

@@ -131,6 +131,7 @@ internal static partial class ProtoReader
     {
         History = Number(members.History),
         IsRestored = members.IsRestored,
+        Origin = Number(members.Origin),
         Founders = [.. members.Founders.Select(Server)],
         Format = ReadFormat(members.Format),
         AwaitsMajority = members.AwaitsMajority,

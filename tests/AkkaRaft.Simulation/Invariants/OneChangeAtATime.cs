@@ -38,7 +38,7 @@ internal sealed class OneChangeAtATime : Invariant
     private void Judge(SimulatedServer server, long index, ClusterConfiguration next)
     {
         var (before, current) = server.Log.ConfigurationBefore(index);
-        if (next == current with { History = server.Core!.History, IsRestored = true })
+        if (next == current with { History = server.Core!.History, IsRestored = true, Origin = current.FirstHistory })
         {
             // It names the history, and changes no member.
             return;

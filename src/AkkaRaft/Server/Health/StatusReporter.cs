@@ -85,6 +85,7 @@ internal sealed class StatusReporter(
             IsChangingMembers = protocol.IsChangingMembers,
             History = protocol.History,
             IsRestored = protocol.IsRestored,
+            FirstHistory = protocol.FirstHistory,
             Format = protocol.Configuration.Format,
             LatestFormat = ClusterFormat.Latest,
             Problems = problems.Current(),
