@@ -172,7 +172,9 @@ public sealed class RaftLease : Lease
         }
         catch (Exception failure)
         {
-            var hint = failure is QueryFailedException ? "the servers have no key-value store. " : "";
+            var hint = failure is QueryFailedException { Reason: not Core.RejectionReason.WrongCluster }
+                ? "the servers have no key-value store. "
+                : "";
             answer.SetException(new LeaseException($"{this} cannot be acquired: {hint}{failure.Message}", failure));
         }
     }

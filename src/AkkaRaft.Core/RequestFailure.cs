@@ -67,7 +67,10 @@ public enum RejectionReason
     /// <summary>The session has expired or was closed; the command was not applied by this request.</summary>
     SessionExpired,
 
-    /// <summary>The client and the server have different cluster ids. The detail names both.</summary>
+    /// <summary>
+    /// The client and the server have different cluster ids, or the client's cluster was replaced by one without its data: an empty one, or
+    /// a backup of another.
+    /// </summary>
     WrongCluster,
 
     /// <summary>The leader cannot reach the new member, which may still be starting. Nothing was changed.</summary>

@@ -21,6 +21,9 @@ public sealed class QueryFailedException : RaftRequestException
     /// <summary>Whether a blocking query timed out. Send it again to keep waiting.</summary>
     public bool TimedOut { get; internal init; }
 
-    /// <summary>Whether a retry would fail too, because the state machine cannot answer or the result cannot be delivered.</summary>
+    /// <summary>
+    /// Whether a retry would fail too: the state machine cannot answer, the result cannot be delivered, or the cluster was replaced by one
+    /// without the client's data.
+    /// </summary>
     public bool IsFinal { get; internal init; }
 }

@@ -42,9 +42,9 @@ public sealed class RaftClient : IDisposable
     }
 
     /// <summary>
-    /// The id that the cluster was assigned when it formed, or 0 until a server answers. The id changes when the cluster is restored,
-    /// recovered or formed again. Log indexes from before such a change are no longer valid. A client never leaves a history that still
-    /// has a leader, and a client in a server's own process always uses that server's history.
+    /// The id that the cluster was assigned when it formed, or 0 until a server answers. The id changes when the cluster is restored or
+    /// recovered. Log indexes from before such a change are no longer valid. A client never leaves a history that still has a leader. If
+    /// its cluster is replaced by an empty one, or by a backup of another, its calls fail with <see cref="RejectionReason.WrongCluster"/>.
     /// </summary>
     public long History => _route.History;
 

@@ -58,8 +58,11 @@ public sealed record RaftClientSettings
     /// <summary>A node that can relay to the contact points, which may all be out of reach.</summary>
     internal Gateway? Gateway { get; init; }
 
-    /// <summary>The server in the client's own process, if there is one. The client always uses that server's history.</summary>
+    /// <summary>The server in the client's own process, if there is one. The client prefers that server's history.</summary>
     internal ServerId? Home { get; init; }
+
+    /// <summary>Whether the server at <see cref="Home"/> uses this client for its own work, which it must do in any history.</summary>
+    internal bool IsPartOfServer { get; init; }
 
     /// <summary>The maximum number of pending requests.</summary>
     public required int MaxPendingRequests { get; init; }

@@ -42,6 +42,28 @@ public sealed class LeaseHolderTests
     }
 
     [Fact]
+    public async Task A_holder_loses_its_lease_to_an_empty_cluster_and_does_not_acquire_it_there()
+    {
+        await using var cluster = TestCluster.Start();
+        await cluster.SetAsync("ready", "yes");
+        using var holder = StartSystem(cluster, "heartbeat-timeout = 3s, max-clock-drift = 0.3");
+        var lost = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var held = LeaseOf(holder, "holder");
+        Assert.True(await held.Acquire(lost.SetResult));
+
+        await cluster.KillAllAsync();
+        for (var node = 0; node < cluster.Nodes.Count; node++)
+        {
+            await cluster.LoseDiskAsync(node);
+        }
+
+        await lost.Task.WaitAsync(Eventually.Timeout);
+        await ClusterChecks.LeaderAsync(cluster);
+        var failure = await Assert.ThrowsAsync<LeaseException>(() => held.Acquire());
+        Assert.Equal(Core.RejectionReason.WrongCluster, Assert.IsType<QueryFailedException>(failure.InnerException).Reason);
+    }
+
+    [Fact]
     public async Task A_lease_that_no_node_can_renew_is_lost_by_its_holder_before_another_acquires_it()
     {
         await using var cluster = TestCluster.Start();

@@ -100,7 +100,10 @@ public sealed class LostDisksTests
         Directory.Delete(cluster.DataFolder(0), recursive: true);
         Directory.Delete(cluster.DataFolder(1), recursive: true);
         StartAll(cluster);
-        await cluster.SetAsync("k", "new");
+
+        // The client that has written to the old cluster refuses this one.
+        await using var session = cluster.StartSession(Eventually.Timeout);
+        await session.KeyValue.SetAsync("k", "new");
         await cluster.KillAsync(2);
         Directory.Delete(cluster.DataFolder(2), recursive: true);
         Directory.Move(old, cluster.DataFolder(2));
@@ -118,7 +121,7 @@ public sealed class LostDisksTests
             async node => new Node.Connection.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
         Assert.Matches(@"its cluster history \(\w+\) differs from that of node3 \(\w+\).*choose one history", report);
         Assert.DoesNotContain("\"answering\":3", report);
-        await cluster.SetAsync("k", "newer");
+        await session.KeyValue.SetAsync("k", "newer");
         await cluster.KillAsync(2);
         Assert.Equal(before, await InspectionOfAsync(cluster, 2));
     }

@@ -15,16 +15,16 @@ internal sealed record HistoryReport(ServerId Server, long History, IReadOnlyLis
     /// <summary>Whether an operator began the history with restored or recovered data.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>Whether the history has stopped because it met an older one (<see cref="UnhealthyReasons.SecondCluster"/>).</summary>
-    public bool IsSecondCluster { get; init; }
+    /// <summary>The history in which its cluster was formed, or 0 if the server does not say.</summary>
+    public long FirstHistory { get; init; }
 }
 
 /// <summary>
-/// Decides which history a client uses when servers report different ones. The newest is not always the right one: a server that has lost
-/// its disk may have formed an empty cluster by mistake. So a client keeps its history until that is gone. Not thread-safe.
+/// Decides which history a client uses when servers report different ones. A client keeps its history until that is gone. Then it follows
+/// only a restore or a recovery of the same cluster: any other history would answer as if the client had never written. Not thread-safe.
 /// </summary>
-/// <param name="timeout">How long the client looks for a leader of its history before it leaves; at least an election timeout.</param>
-/// <param name="home">The server in the client's own process, if there is one. The client always uses that server's history.</param>
+/// <param name="timeout">How long the client looks for a leader of its history before it gives up; at least an election timeout.</param>
+/// <param name="home">The server in the client's own process, if there is one. The client prefers that server's history.</param>
 internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
 {
     /// <summary>The voters of the current history that now report another.</summary>
@@ -33,13 +33,19 @@ internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
     private TimeSpan? _doubtedSince;
     private TimeSpan _doubtedAt;
     private bool _isPinned;
-    private bool _hasStopped;
+    private long _firstHistory;
 
     /// <summary>The chosen history, or 0 until a server has reported one.</summary>
     public long Current { get; private set; }
 
+    /// <summary>Whether the client has had results. Until then it has nothing to lose, and takes any history of its home.</summary>
+    public bool HasResults { get; set; }
+
     /// <summary>Whether a server has reported another history since the last report of a leader. If so, keep asking the servers.</summary>
     public bool IsInDoubt => _doubtedSince is not null;
+
+    /// <summary>Whether a server of the current history has reported its voters. An answer to a request names only the history.</summary>
+    public bool HasReport => _latest is not null;
 
     /// <summary>Whether the voters that remain in the current history are too few to elect a leader.</summary>
     private bool HasLostItsMajority => _latest is null || _latest.Voters.Count - _departed.Count < Quorum.Majority(_latest.Voters.Count);
@@ -59,30 +65,40 @@ internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
     /// <summary>Records a server's report, which may change <see cref="Current"/>.</summary>
     /// <param name="report">The report.</param>
     /// <param name="now">The time on a monotonic clock.</param>
-    public void Observe(HistoryReport report, TimeSpan now)
+    /// <returns>False if the report shows that a history that the client must not follow has replaced its own.</returns>
+    public bool Observe(HistoryReport report, TimeSpan now)
     {
+        // The server at home may have lost its data.
+        _isPinned &= report.Server != home;
         if (report.History == 0)
         {
-            // The server at home has lost its data, and will join whichever history admits it.
-            _isPinned &= report.Server != home;
-            return;
+            return true;
         }
 
-        if (!Accepts(report.History) && ShouldMoveTo(report, now))
+        if (!Accepts(report.History))
         {
+            if (!ShouldLeaveFor(report, now))
+            {
+                return true;
+            }
+
+            if (!MayFollow(report))
+            {
+                // A server without voters has no data yet, so it cannot say where its history comes from.
+                return report.Voters.Count == 0;
+            }
+
             MoveTo(report.History);
         }
 
-        if (report.History == Current)
-        {
-            NoteOwn(report);
-        }
+        NoteOwn(report);
+        return true;
     }
 
     private void NoteOwn(HistoryReport report)
     {
         _isPinned |= report.Server == home;
-        _hasStopped |= report.IsSecondCluster;
+        _firstHistory = _firstHistory == 0 ? report.FirstHistory : _firstHistory;
         _departed.Remove(report.Server);
         if (report.HasLeader)
         {
@@ -96,9 +112,9 @@ internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
         }
     }
 
-    private bool ShouldMoveTo(HistoryReport other, TimeSpan now)
+    private bool ShouldLeaveFor(HistoryReport other, TimeSpan now)
     {
-        if (other.Server == home)
+        if (other.Server == home && MayFollow(other))
         {
             return true;
         }
@@ -108,15 +124,20 @@ internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
             _departed.Add(other.Server);
         }
 
-        if (_isPinned || other.IsSecondCluster)
-        {
-            return false;
-        }
-
         // Silence alone is not enough, because the client may only be cut off from its history.
-        var isReplaced = _hasStopped || HasLostItsMajority || (other.IsRestored && other.History > Current);
-        return HasDoubtedLongEnough(now) && isReplaced;
+        var isReplaced = HasLostItsMajority || (IsRestoredFromOwn(other) && other.History > Current);
+        return !_isPinned && HasDoubtedLongEnough(now) && isReplaced;
     }
+
+    private bool MayFollow(HistoryReport other) => IsRestoredFromOwn(other) || (other.Server == home && !HasResults);
+
+    /// <summary>Whether a history has restored or recovered data of the client's cluster.</summary>
+    /// <remarks>
+    /// It need not descend from the current history: an operator may restore the same backup twice, or an older one. A server of an earlier
+    /// build does not say where its data comes from, and such a build may have dropped that from the current history too.
+    /// </remarks>
+    private bool IsRestoredFromOwn(HistoryReport other) =>
+        other.IsRestored && (other.FirstHistory == 0 || other.FirstHistory == _firstHistory || other.FirstHistory == Current);
 
     /// <summary>Whether the client has kept asking for a while, and no server of its history has reported a leader.</summary>
     private bool HasDoubtedLongEnough(TimeSpan now)
@@ -137,6 +158,6 @@ internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
         _departed.Clear();
         _latest = null;
         _doubtedSince = null;
-        _hasStopped = false;
+        _firstHistory = 0;
     }
 }

@@ -42,6 +42,7 @@ internal sealed class LocalClient : IDisposable
         {
             ClusterId = server.Settings.ClusterId,
             Home = server.Settings.ServerId,
+            IsPartOfServer = true,
             Timeout = Timeout,
             Session = true,
 

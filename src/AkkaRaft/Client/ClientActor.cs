@@ -103,7 +103,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (_calls.Session is { } session && Leader.Path is { } leader)
         {
             var close = new ProposeRequest(new CloseSession(session)) { Token = _calls.LastToken };
-            _contacts.TargetOf(leader, Now).Tell(new ClientMessage(close) { ClusterId = _contacts.ClusterId }, Self);
+            var message = new ClientMessage(close) { ClusterId = _contacts.ClusterId, History = Leader.History };
+            _contacts.TargetOf(leader, Now).Tell(message, Self);
         }
     }
 
@@ -245,6 +246,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
                 // Only a status says enough to choose between histories.
                 Probe();
             }
+            else if (Leader.LacksStatus && _calls.Sent.Values.FirstOrDefault()?.Attempt.SentTo is { } reader)
+            {
+                // Local reads need no probe. But the client must know where its history comes from before that is gone.
+                _contacts.Send(reader, new GetStatus(), _lastAnswer);
+            }
             else if (answers.Server == Leader.Id && IsDirectFromLeader(source))
             {
                 _lastFromLeader = new LeaderAnswer(Sender, answers.Server, answers.Term, _lastAnswer);
@@ -253,6 +259,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             var isGathering = answers.Items.Count > 1 && _calls.Count > 0 && _arrivals.TryGather();
             foreach (var answer in answers.Items)
             {
+                if (answer is ResultAnswer && answers.History != 0 && !_settings.IsPartOfServer)
+                {
+                    Leader.NoteResult();
+                }
+
                 _calls.OnAnswer(answers, answer, _lastAnswer);
             }
 
@@ -296,7 +307,13 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _contacts.OnStatus(status, source, now);
+        if (!Leader.Observe(status, now))
+        {
+            Leader.Forget();
+            _calls.OnHistoryLost(Rejections.WhyNotFollowed(status.Server.Value, status.History, Leader.History));
+        }
+
+        _contacts.OnStatus(status, source);
         if (isMisdirected)
         {
             return;

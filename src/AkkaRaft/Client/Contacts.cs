@@ -232,10 +232,8 @@ internal sealed class Contacts : IServerView
         }
     }
 
-    public void OnStatus(RaftStatus status, AnswerSource source, TimeSpan now)
+    public void OnStatus(RaftStatus status, AnswerSource source)
     {
-        Leader.Observe(status, now);
-
         // A server may know a member's name before it knows its address.
         var members = status.Members.Where(member => member.Address.Length > 0).ToList();
         foreach (var member in members.TakeWhile(_ => _byPath.Count < MaxContacts))

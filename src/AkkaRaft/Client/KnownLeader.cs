@@ -9,12 +9,16 @@ internal sealed class KnownLeader(HistoryChoice histories)
 {
     private Leadership? _disconnected;
     private long _history;
+    private IReadOnlyList<RaftMember> _members = [];
 
     /// <summary>The chosen <c>RaftStatus.History</c>, or 0. Any thread may read it.</summary>
     public long History => Volatile.Read(ref _history);
 
     /// <summary>Whether a server has reported another history, and the client has yet to find out which one works.</summary>
     public bool IsInDoubt => histories.IsInDoubt;
+
+    /// <summary>Whether the client has a history, but has yet to learn its voters and where it comes from.</summary>
+    public bool LacksStatus => histories is { Current: not 0, HasReport: false };
 
     public Term Term { get; private set; }
 
@@ -48,22 +52,31 @@ internal sealed class KnownLeader(HistoryChoice histories)
         return isAccepted;
     }
 
+    /// <inheritdoc cref="HistoryChoice.HasResults" />
+    public void NoteResult() => histories.HasResults = true;
+
     /// <summary>Records what a server says about its history. Moving to another history resets the known term and leader.</summary>
-    public void Observe(RaftStatus status, TimeSpan now)
+    /// <returns>False if the status shows that an unrelated history has replaced the client's.</returns>
+    public bool Observe(RaftStatus status, TimeSpan now)
     {
         if (status.DownReason is not null)
         {
-            return;
+            return true;
         }
 
         ServerId[] voters = [.. status.Members.Select(member => member.Id).Except(status.Learners)];
-        var report = new HistoryReport(status.Server, status.History, voters, status.CommitIndex)
+        var report = new HistoryReport(NameOf(status), status.History, voters, status.CommitIndex)
         {
             HasLeader = status.Leader is not null,
             IsRestored = status.IsRestored,
-            IsSecondCluster = status.Problems.Any(problem => problem.Kind == ProblemKind.SecondCluster),
+            FirstHistory = status.FirstHistory,
         };
-        histories.Observe(report, now);
+        var isUsable = histories.Observe(report, now);
+        if (status.History != 0 && status.History == histories.Current && voters.Length > 0)
+        {
+            _members = status.Members;
+        }
+
         var former = Interlocked.Exchange(ref _history, histories.Current);
         if (former != 0 && former != histories.Current)
         {
@@ -73,6 +86,8 @@ internal sealed class KnownLeader(HistoryChoice histories)
             MembersAsOf = LogIndex.Zero;
             _disconnected = null;
         }
+
+        return isUsable;
     }
 
     public void Learn(ServerId server, Term term, ServerId? leader, string? address, IReadOnlyList<ServerId> unresponsiveMembers)
@@ -103,5 +118,13 @@ internal sealed class KnownLeader(HistoryChoice histories)
             Id = id;
             Path = path;
         }
+    }
+
+    /// <summary>Returns a server's name. One of another history stands for the member whose address it has taken.</summary>
+    private ServerId NameOf(RaftStatus status)
+    {
+        var address = status.Members.FirstOrDefault(member => member.Id == status.Server)?.Address;
+        var isOther = status.History != histories.Current && !string.IsNullOrEmpty(address);
+        return _members.FirstOrDefault(member => isOther && member.Address == address)?.Id ?? status.Server;
     }
 }

@@ -306,6 +306,19 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
     }
 
+    /// <summary>Fails the calls, because the cluster was replaced by one that the client must not follow.</summary>
+    /// <remarks>Later calls try again, because an operator may bring the data back. Any server can still be asked for its status.</remarks>
+    public void OnHistoryLost(string why)
+    {
+        Abandon(call => call.Request is not ServerRequest);
+        foreach (var call in Waiting.Where(call => call.Request is not ServerRequest))
+        {
+            Fail(call, Rejection.Of(RejectionReason.WrongCluster).Explain(why), isFinal: true);
+        }
+
+        Waiting.RemoveAll(call => call.IsDone);
+    }
+
     /// <summary>Stops waiting for answers to the matching calls. Resends each call if that is safe, and fails it otherwise.</summary>
     public void Abandon(Func<Call, bool> isLost)
     {
@@ -571,16 +584,16 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         Waiting.Add(call);
     }
 
-    private void Fail(Call call, Rejection rejection)
+    private void Fail(Call call, Rejection rejection, bool isFinal = false)
     {
         call.Rejection = rejection;
 
         // Even a final rejection speaks only for this attempt. An earlier leader may have run other code, and accepted the command.
         var earlier = call.MayBeInLog ? "an earlier attempt may have been applied, and the retry was rejected: " : "";
-        Fail(call, earlier + rejection.Explanation);
+        Fail(call, earlier + rejection.Explanation, isFinal: isFinal);
     }
 
-    private void Fail(Call call, string why, IndeterminateReason? unknown = null)
+    private void Fail(Call call, string why, IndeterminateReason? unknown = null, bool isFinal = false)
     {
         if (call.MayBeInLog)
         {
@@ -595,7 +608,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             ({ IsOpening: true }, _) => null,
             _ when call == _frameProbe => null,
             ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, diagnostics),
-            ({ Request: QueryRequest }, _) => new QueryFailedException(why, diagnostics, call.Rejection?.Reason),
+            ({ Request: QueryRequest }, _) => new QueryFailedException(why, diagnostics, call.Rejection?.Reason) { IsFinal = isFinal },
             ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, diagnostics),
             ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, diagnostics) { Detail = call.Rejection?.Detail },
             (_, { } reason) => new AdministrationIndeterminateException(reason, why, diagnostics),

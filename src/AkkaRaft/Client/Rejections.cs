@@ -49,7 +49,7 @@ internal static class Rejections
                 $"{server} belongs to another cluster. Correct the contact points or akka-raft.client.cluster-id",
             RejectionReason.Unhealthy => $"{server} is unhealthy. Ask another server",
             RejectionReason.OtherHistory =>
-                $"{server} belongs to another history of the cluster. A client switches to it only when its current history is gone",
+                $"{server} belongs to another history. A client follows only a restore or a recovery, and only once its history is gone",
             RejectionReason.CommandFailed => "the state machine threw an exception, so the command had no effect",
             RejectionReason.VersionNotActive =>
                 "the state machine cannot apply it yet. Try again when all servers run the new build, and its version is active",
@@ -59,6 +59,12 @@ internal static class Rejections
         };
         return rejected.Explain(words);
     }
+
+    /// <summary>Explains why a client or a proxy refuses the history that has replaced its own.</summary>
+    public static string WhyNotFollowed(string server, long history, long own) =>
+        $"{server} does not have the data that this client has used: its history ({history:x}) was neither restored nor recovered from the"
+        + $" client's ({own:x}). Start the servers on their former data directories, or restore a backup of them. To use the servers as"
+        + " they are, restart this client's process";
 
     public static Rejection Explain(this Rejection rejected, string words) =>
         rejected with { Explanation = rejected.Detail is { } detail ? $"{words} ({detail})" : words };

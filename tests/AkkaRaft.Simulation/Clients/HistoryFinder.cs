@@ -10,7 +10,7 @@ namespace AkkaRaft.Simulation;
 /// </summary>
 internal sealed class HistoryFinder(World world, string client, SimulationRandom random)
 {
-    private readonly HistoryChoice _choice = new(world.Servers[0].Options.ElectionTimeoutMax);
+    private HistoryChoice _choice = NewChoice(world);
 
     /// <summary>Asks the servers in a random order. Some do not answer, and now and then only the founders do.</summary>
     public ClusterHistory Choose()
@@ -32,6 +32,8 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
         return world.Histories.Named(_choice.Current) ?? world.Histories.Latest;
     }
 
+    private static HistoryChoice NewChoice(World world) => new(world.Servers[0].Options.ElectionTimeoutMax);
+
     private void Observe(ProtocolView server)
     {
         var before = world.Histories.Named(_choice.Current);
@@ -39,9 +41,16 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
         {
             HasLeader = server.Leader is not null,
             IsRestored = server.IsRestored,
-            IsSecondCluster = server.OlderHistory is not null,
+            FirstHistory = server.FirstHistory,
         };
-        _choice.Observe(report, TimeSpan.FromTicks(world.Now));
+        var now = TimeSpan.FromTicks(world.Now);
+        if (!_choice.Observe(report, now))
+        {
+            // The client fails with WrongCluster, and its operator restarts it.
+            _choice = NewChoice(world);
+            _choice.Observe(report, now);
+        }
+
         if (before is not null && world.Histories.Named(_choice.Current) is { } after && after != before)
         {
             OnMoved(before, after);

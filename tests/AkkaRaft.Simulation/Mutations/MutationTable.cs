@@ -82,7 +82,7 @@ internal static class MutationTable
         CoreMutation.SecondClusterContinues => [new("Identity/HistoryState.cs", "OlderHistory ??= other;", "")],
         CoreMutation.ClientFollowsNewestHistory =>
         [
-            new("Identity/HistoryChoice.cs", "if (other.Server == home)", "return other.History > Current; if (other.Server == home)"),
+            new("Identity/HistoryChoice.cs", "if (!ShouldLeaveFor(report, now))", "if (report.History < Current)"),
         ],
 
         CoreMutation.HoldOwnRunAgainstDisk =>

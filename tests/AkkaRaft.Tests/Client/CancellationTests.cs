@@ -53,7 +53,14 @@ public sealed class CancellationTests() : RaftTestKit(stateMachine: () => new Co
         var leader = await AwaitLeader();
         var followersFirst = Servers.OrderBy(server => server == leader).ToList();
         var client = CreateClient([.. followersFirst.Select(AddressOf)]);
-        await Await(ReadAsync(CancellationToken.None));
+
+        // The second read refreshes the members. After the crash, that would show the dead follower before any read is overdue.
+        for (var read = 0; read < 2; read++)
+        {
+            await Await(ReadAsync(CancellationToken.None));
+            await Advance(TimeSpan.FromMilliseconds(10));
+        }
+
         await Crash(followersFirst[0]);
 
         // A read is overdue after a second, so the fifth goes to another server.

@@ -45,6 +45,35 @@ public sealed class KnownLeaderTests
         Assert.NotNull(known.Path);
     }
 
+    [Theory]
+    [InlineData(Address, false)]
+    [InlineData("akka.tcp://app@127.0.0.1:4052", true)]
+    public void An_empty_cluster_with_other_names_has_replaced_the_history_only_if_it_has_its_addresses(string address, bool keepsWaiting)
+    {
+        var known = new KnownLeader(new HistoryChoice(TimeSpan.Zero));
+        known.Observe(StatusOf(new RaftMember(Leader, Address), history: 100), TimeSpan.Zero);
+
+        Assert.Equal(keepsWaiting, known.Observe(StatusOf(new RaftMember(Follower, address), history: 200), TimeSpan.Zero));
+    }
+
+    private static RaftStatus StatusOf(RaftMember only, long history) => new()
+    {
+        ClusterId = "c",
+        History = history,
+        FirstHistory = history,
+        Server = only.Id,
+        Role = RaftRole.Leader,
+        Term = new Term(1),
+        LastLogIndex = new LogIndex(1),
+        CommitIndex = new LogIndex(1),
+        LastApplied = new LogIndex(1),
+        PendingWrites = 0,
+        Leader = only.Id,
+        Members = [only],
+        UnresponsiveMembers = [],
+        DroppedMessages = 0,
+    };
+
     private static KnownLeader Disconnected()
     {
         var known = new KnownLeader(new HistoryChoice(TimeSpan.FromSeconds(1)));

@@ -43,6 +43,8 @@ internal sealed class ScriptedServer : ReceiveActor
     {
         ClusterId = _cluster.Id,
         History = _cluster.History,
+        IsRestored = _cluster.RestoredFrom is not null,
+        FirstHistory = _cluster.RestoredFrom ?? _cluster.History,
         Server = Id,
         Role = RaftRole.Leader,
         Term = _cluster.Term,
@@ -86,6 +88,9 @@ internal sealed class ScriptedCluster
     public Term Term { get; set; } = ScriptedServer.SomeTerm;
 
     public long History { get; set; }
+
+    /// <summary>The history in which the cluster was formed, if it has been restored since.</summary>
+    public long? RestoredFrom { get; set; }
 
     /// <summary>The clusters that requests were meant for, in order.</summary>
     public List<string> AskedFor { get; } = [];

@@ -93,7 +93,12 @@ internal sealed record ServerSetup(RaftSettings Settings)
         }
 
         var contact = ContactOf(system, supervisor);
-        var ofServer = RaftClientSettings.From(system.Settings.Config) with { ClusterId = Settings.ClusterId, Home = Settings.ServerId };
+        var ofServer = RaftClientSettings.From(system.Settings.Config) with
+        {
+            ClusterId = Settings.ClusterId,
+            Home = Settings.ServerId,
+            IsPartOfServer = true,
+        };
         return new OwnClient(RaftClient.Create(system, ofServer, [contact]), contact);
     }
 

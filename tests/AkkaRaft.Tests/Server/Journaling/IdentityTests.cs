@@ -68,18 +68,69 @@ public sealed class IdentityTests() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task A_client_that_knows_a_later_term_finds_a_recreated_cluster()
+    public async Task A_client_that_knows_a_later_term_finds_a_restored_cluster()
     {
         var cluster = new ScriptedCluster { Id = "c", Term = new Term(6), History = 100 };
         using var client = ClientOf("c", Start("a", cluster));
         await Await(client.ProposeAsync<string?>("x"));
         Assert.Equal(100, client.History);
 
-        (cluster.Term, cluster.History) = (new Term(2), 200);
+        (cluster.Term, cluster.History, cluster.RestoredFrom) = (new Term(2), 200, 100);
         await Await(client.ProposeAsync<string?>("y"));
 
         Assert.Equal(200, client.History);
         Assert.Equal(2, cluster.AskedFor.Count);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(50L)]
+    public async Task A_client_refuses_an_unrelated_history_until_its_own_is_back(long? restoredFrom)
+    {
+        var cluster = new ScriptedCluster { Id = "c", History = 100 };
+        using var client = ClientOf("c", Start("a", cluster));
+        await Await(client.ProposeAsync<string?>("x"));
+
+        (cluster.History, cluster.RestoredFrom) = (200, restoredFrom);
+        var write = await Fails<ProposalRejectedException>(client.ProposeAsync<string?>("y"));
+        var read = await Fails<QueryFailedException>(client.QueryAsync<string?>("y", Consistency.Local));
+
+        Assert.Equal(RejectionReason.WrongCluster, write.Reason);
+        Assert.Equal((RejectionReason.WrongCluster, true), (read.Reason, read.IsFinal));
+        Assert.Single(cluster.AskedFor);
+        (cluster.History, cluster.RestoredFrom) = (100, null);
+        await Await(client.ProposeAsync<string?>("z"));
+    }
+
+    [Theory]
+    [InlineData(false, 100)]
+    [InlineData(true, 200)]
+    public async Task Only_a_client_that_is_part_of_a_server_follows_it_into_an_empty_cluster(bool isPartOfServer, long history)
+    {
+        var cluster = new ScriptedCluster { Id = "c", History = 100 };
+        using var client = CreateClient(
+            settings => settings with { ClusterId = "c", Home = ScriptedServer.Id, IsPartOfServer = isPartOfServer }, Start("a", cluster));
+        await Await(client.QueryAsync<string?>("x"));
+
+        cluster.History = 200;
+        var read = client.QueryAsync<string?>("x");
+        await Await(() => read.IsCompleted, "the read to end");
+
+        Assert.Equal((isPartOfServer, history), (read.IsCompletedSuccessfully, client.History));
+    }
+
+    [Fact]
+    public async Task A_client_that_has_read_only_locally_follows_the_second_restore_of_its_cluster()
+    {
+        var cluster = new ScriptedCluster { Id = "c", History = 200, RestoredFrom = 100 };
+        using var client = ClientOf("c", Start("a", cluster));
+        await Await(client.QueryAsync<string?>("x", Consistency.Local));
+        await Advance(TimeSpan.FromMilliseconds(1));
+
+        cluster.History = 300;
+        await Await(client.QueryAsync<string?>("x", Consistency.Local));
+
+        Assert.Equal(300, client.History);
     }
 
     [Fact]
