@@ -157,26 +157,57 @@ public sealed class ProxyTests
         cluster.Configure = (region, node) => region.RestoreFrom = node == 5 ? backup : null;
         await cluster.StartAsync(5, 6, 7);
         Assert.All(await cluster.DepositEverywhereAsync(Proxy), balance => Assert.Equal(2m, balance));
-        await cluster.AwaitLogAsync("the region was restored or formed again");
+        await cluster.AwaitLogAsync("the region was restored");
     }
 
     [Fact]
-    public async Task A_slow_subscriber_fails_if_the_region_is_formed_again_and_has_reached_its_position()
+    public async Task A_proxy_refuses_an_empty_region_and_its_backup_but_follows_each_restore_of_its_own()
     {
-        await using var cluster = new RegionCluster(groups: 1);
+        await using var cluster = new RegionCluster(groups: 2);
         await cluster.StartAsync(1, 2, 3);
-        await cluster.LaunchProxyAsync(Proxy, 1, 5);
-        await cluster[Proxy].ProposeAsync("ann", new Deposit(1m));
-        await using var events = cluster[Proxy].SubscribeAsync<Deposited>("ann", after: 0).GetAsyncEnumerator();
+        await cluster.LaunchProxyAsync(Proxy, 1);
+        var wallets = cluster[Proxy];
+        await wallets.ProposeAsync("ann", new Deposit(100m));
+        await using var events = wallets.SubscribeAsync<Deposited>("ann", after: 0).GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
+        var own = await BackUpAsync("own");
 
-        await cluster.KillAsync(1, 2, 3);
-        await cluster.StartAsync(5, 6, 7);
-        await cluster[5].ProposeAsync("ann", new Deposit(100m));
-        await cluster[5].ProposeAsync("ann", new Deposit(200m));
+        await ReplaceAsync(backup: null);
+        await cluster[1].ProposeAsync("ann", new Deposit(1m));
+        await cluster[1].ProposeAsync("ann", new Deposit(2m));
+        await AssertRefusedAsync(events.MoveNextAsync().AsTask().WaitAsync(Eventually.Timeout));
+        await AssertRefusedAsync(wallets.QueryAsync("ann", new Balance()));
+        var write = await Assert.ThrowsAsync<ProposalRejectedException>(() => wallets.ProposeAsync("ann", new Deposit(1m)));
+        Assert.Equal(RejectionReason.WrongCluster, write.Reason);
+        await cluster.AwaitHealthAsync(Proxy, HealthStatus.Unhealthy, "restart this client's process");
 
-        var next = events.MoveNextAsync().AsTask().WaitAsync(Eventually.Timeout);
-        Assert.Contains("formed again", (await Assert.ThrowsAsync<EventsCompactedException>(() => next)).Message);
+        await ReplaceAsync(await BackUpAsync("unrelated"));
+        await AssertRefusedAsync(wallets.QueryAsync("ann", new Balance()));
+
+        await ReplaceAsync(own);
+        Assert.Equal(101m, await wallets.ProposeAsync("ann", new Deposit(1m)));
+        await ReplaceAsync(await BackUpAsync("restored"));
+        Assert.Equal(101m, await wallets.QueryAsync("ann", new Balance()));
+        await ReplaceAsync(own);
+        Assert.Equal(100m, await wallets.QueryAsync("ann", new Balance()));
+
+        async Task<string> BackUpAsync(string name)
+        {
+            var taken = await cluster.BackUpAsync(1);
+            File.Move(taken, $"{taken}.{name}");
+            return $"{taken}.{name}";
+        }
+
+        async Task ReplaceAsync(string? backup)
+        {
+            await cluster.KillAsync(1, 2, 3);
+            Array.ForEach([1, 2, 3], node => Directory.Delete(cluster.DirectoryOf(node), recursive: true));
+            cluster.Configure = (region, node) => region.RestoreFrom = node == 1 ? backup : null;
+            await cluster.StartAsync(1, 2, 3);
+        }
+
+        static async Task AssertRefusedAsync(Task read) =>
+            Assert.Equal(RejectionReason.WrongCluster, (await Assert.ThrowsAsync<QueryFailedException>(() => read)).Reason);
     }
 
     [Fact]

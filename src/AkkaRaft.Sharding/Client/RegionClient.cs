@@ -105,6 +105,15 @@ internal sealed class RegionClient(
         }
     }
 
+    /// <inheritdoc cref="PendingCalls.OnHistoryLost" />
+    public void OnHistoryLost(string why)
+    {
+        foreach (var group in _active)
+        {
+            group.Calls.OnHistoryLost(why);
+        }
+    }
+
     public void OnTick()
     {
         var now = peers.Now;

@@ -6,6 +6,9 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="IsComplete">Whether all groups have been restored.</param>
 internal sealed record RestoreMark(string Backup, string Checksum, bool IsComplete)
 {
+    /// <summary>The history in which the region of a completely restored backup was formed, or 0.</summary>
+    public long Origin { get; init; }
+
     /// <summary>Returns why a node that has restored groups, and no region yet, must not start. Returns null if it can go on.</summary>
     /// <param name="wanted">The SHA-256 of the backup that the options name, or null.</param>
     /// <param name="joins">See <see cref="RaftRegionOptions.Join"/>.</param>

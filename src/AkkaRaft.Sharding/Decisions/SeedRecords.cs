@@ -29,7 +29,8 @@ internal static class SeedRecords
             Format = state.Configuration?.Format ?? ClusterFormat.Base,
         };
         var term = state.CurrentTerm.Next;
-        var change = new ConfigurationChange(alone with { History = history, IsRestored = true });
+        var origin = state.Configuration?.FirstHistory ?? 0;
+        var change = new ConfigurationChange(alone with { History = history, IsRestored = true, Origin = origin });
         var entry = new LogEntry(state.LastIndex.Next, term, change);
         RaftEvent[] records = [new TermAndVote(term, null, history), new EntriesAppended([entry])];
         return state.IsEmpty ? [new Bootstrapped(alone with { History = FormerHistory }), .. records] : records;

@@ -101,6 +101,7 @@ internal static class RegionData
         {
             var restore = new RegionRestore(system, setup, streams.Except([IdentityStream]).ToHashSet());
             setup = setup with { Backup = await restore.RunAsync().ConfigureAwait(false) };
+            setup = setup with { BackupOrigin = setup.Backup is null ? 0 : RegionRestore.OriginIn(setup.Directory) };
             streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
         }
         else if (backup is not null)

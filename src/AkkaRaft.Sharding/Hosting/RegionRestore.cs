@@ -27,6 +27,9 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
 
     public static string MarkIn(string directory) => Path.Combine(directory, "restored");
 
+    /// <inheritdoc cref="RestoreMark.Origin" />
+    public static long OriginIn(string directory) => ReadMark(directory).Origin;
+
     /// <summary>Whether a restore has begun here, and its region has not formed yet.</summary>
     public static bool IsInProgress(string directory) =>
         File.Exists(MarkIn(directory)) && (!DirectoryIdentity.ExistsIn(directory) || DirectoryIdentity.Read(directory).History == 0);
@@ -53,7 +56,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         {
             WriteMark(new RestoreMark(path, backup.Checksum, IsComplete: false));
             await FillAsync(backup, region, path).ConfigureAwait(false);
-            WriteMark(new RestoreMark(path, backup.Checksum, IsComplete: true));
+            WriteMark(new RestoreMark(path, backup.Checksum, IsComplete: true) { Origin = backup.FirstHistoryOf(region) });
         }
 
         Report(region, path);

@@ -43,6 +43,9 @@ internal sealed record NodeSetup : LinkSetup
 
     public bool HasBackup => Backup is not null;
 
+    /// <summary>The <see cref="PlacementMap.FirstHistory"/> of the region that this backup was taken from, or 0.</summary>
+    public long BackupOrigin { get; init; }
+
     /// <summary>Whether a node without a placement only waits for an existing region, or for one that another node restores.</summary>
     public bool Joins { get; init; }
 

@@ -353,7 +353,7 @@ internal sealed class NodeActor : LinkActor
         _reportForProxies = null;
         if (_core.Maps.Latest is null && _admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
-            Offer(first, mustAnnounce: true);
+            Offer(first.WithOrigin(_setup.BackupOrigin), mustAnnounce: true);
         }
 
         if (_core.Maps.Latest is null && _admission.TakeConfigurationError() is { } error)

@@ -24,6 +24,12 @@ internal sealed class ProxyActor : LinkActor
     /// <summary>The last node that has refused this actor system because of a quarantine, or null.</summary>
     private Address? _quarantinedBy;
 
+    /// <summary>The placement that this proxy has dropped because its nodes are gone, until it has found their successors.</summary>
+    private PlacementMap? _former;
+
+    /// <summary>Why this proxy does not follow the region that has replaced its own, or null.</summary>
+    private string? _refusal;
+
     /// <param name="setup">The region's name and settings.</param>
     /// <param name="calls">The calls of this process.</param>
     /// <param name="contacts">Where to look for the nodes. If there are none, Akka.Cluster knows.</param>
@@ -47,7 +53,7 @@ internal sealed class ProxyActor : LinkActor
     private bool ReachesAllGroups => Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority);
 
     /// <summary>Whether a node answers, but none has ever had a placement for this proxy. Silence could be a wrong address.</summary>
-    private bool IsUnformed => Client.Map is null && Peers.All.Any(peer => peer.IsUp);
+    private bool IsUnformed => Client.Map is null && _former is null && Peers.All.Any(peer => peer.IsUp);
 
     protected override void PreStart()
     {
@@ -124,7 +130,7 @@ internal sealed class ProxyActor : LinkActor
 
         if (Peers.All.FirstOrDefault(peer => peer.IsUp) is { } empty)
         {
-            return $"{empty.Address} has no data of the region '{_setup.Name}', and no other node answers. Its status says why";
+            return _refusal ?? $"{empty.Address} has no data of the region '{_setup.Name}', and no other node answers. Its status says why";
         }
 
         var tried = Peers.All.Select(peer => peer.Address).Union(Contacts).ToList();
@@ -148,18 +154,43 @@ internal sealed class ProxyActor : LinkActor
     /// <exception cref="RaftConfigurationException">The extractor is not the region's. That stops the host.</exception>
     private void Adopt(PlacementMap map)
     {
+        if (_former is { } former && !map.Continues(former))
+        {
+            Refuse(map, former);
+            return;
+        }
+
         _setup.RequireGroups(map);
-        if (Client.Map is null)
+        if (_former is not null && _former.History != map.History)
+        {
+            Log.Warning("{Region}: the region was restored. This proxy follows {Node}", _setup.Name, Sender.Path.Address);
+        }
+        else if (Client.Map is null)
         {
             Log.Info("{Region}: this is a proxy of a region with {Groups} groups", _setup.Name, map.GroupCount);
         }
 
+        _former = null;
+        _refusal = null;
         Client.OnMap(map);
         Peers.OnMap(map);
     }
 
+    /// <summary>Fails the calls that wait. The nodes offer their placement with each heartbeat, so later calls fail soon too.</summary>
+    private void Refuse(PlacementMap map, PlacementMap former)
+    {
+        var why = Rejections.WhyNotFollowed($"{Sender.Path.Address}", map.History, former.History);
+        if (_refusal is null)
+        {
+            Log.Error("{Region}: {Why}", _setup.Name, why);
+        }
+
+        _refusal = why;
+        Client.OnHistoryLost(why);
+    }
+
     /// <summary>Drops the placement if all its nodes are gone, and the sender has another history. A restore looks like that.</summary>
-    /// <remarks>The wait lets a broken connection be replaced first.</remarks>
+    /// <remarks>The wait lets a broken connection be replaced first. Only the sender's placement says whether it is a restore.</remarks>
     private void ForgetIfReplaced(Proto.Envelope envelope)
     {
         if (Client.Map is not { } map || envelope.History == map.History || !envelope.HoldsData)
@@ -170,7 +201,7 @@ internal sealed class ProxyActor : LinkActor
         var timeout = 2 * _setup.Settings.ReconnectAfter;
         if (map.Nodes.All(node => Peers.Find(node.Id) is { IsUp: false } peer && Peers.Now - peer.Since >= timeout))
         {
-            Log.Warning("{Region}: the region was restored or formed again. This proxy follows {Node}", _setup.Name, Sender.Path.Address);
+            _former = map;
             Client.OnMap(null);
             Peers.ForgetMap();
         }

@@ -26,6 +26,7 @@ internal static class MapFormat
             Nodes = { map.Nodes.Select(node => new Proto.Node { Id = node.Id.Value, Address = node.Address, State = (int)node.State }) },
             Groups = { map.Groups.Select(WriteGroup) },
             IsRestored = map.IsRestored,
+            Origin = map.Origin,
             Abandoned = { map.Abandoned.Select(node => node.Value) },
             Retired = { map.Retired.Select(node => node.Value) },
             FirstNodes = { map.FirstNodes.Select(node => node.Value) },
@@ -65,6 +66,7 @@ internal static class MapFormat
         return new PlacementMap(map.History, map.Version, [.. nodes], [.. map.Groups.Select(group => Read(group, map))])
         {
             IsRestored = map.IsRestored,
+            Origin = map.Origin,
             Abandoned = [.. map.Abandoned.Select(node => new NodeId(node))],
             Retired = [.. map.Retired.Select(node => new NodeId(node))],
             FirstNodes = [.. map.FirstNodes.Select(node => new NodeId(node))],

@@ -33,6 +33,12 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>Whether the region began with a backup.</summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>The <see cref="FirstHistory"/> of the region that the backup was taken from, or 0.</summary>
+    public long Origin { get; init; }
+
+    /// <summary>The history in which empty nodes formed this region. All restores of its data keep it.</summary>
+    public long FirstHistory => Origin != 0 ? Origin : History;
+
     /// <summary>
     /// The <see cref="ClusterFormat"/> that all nodes read. The groups may use no later one, because their replicas can move to any node.
     /// </summary>
@@ -96,6 +102,15 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>Returns the placement's version after a recovery of the placement group.</summary>
     /// <remarks>A history begins with the time. So two recoveries never choose the same version, and the later one wins.</remarks>
     public static long VersionAfterRecovery(long version, long history) => Math.Max(version + RecoveryJump, history);
+
+    /// <summary>Records where the backup of a first placement comes from, if all nodes can keep that.</summary>
+    /// <remarks>The placement is a replicated state. An earlier build would drop the field, and so have another digest.</remarks>
+    public PlacementMap WithOrigin(long origin) => IsRestored && Format >= ClusterFormat.Origins ? this with { Origin = origin } : this;
+
+    /// <summary>Whether this is the same region as another placement's, or a restore of it. A proxy follows no other.</summary>
+    /// <remarks>A region in an earlier format cannot say which backup it has restored.</remarks>
+    public bool Continues(PlacementMap former) => History == former.History
+        || (IsRestored && (Format < ClusterFormat.Origins || FirstHistory == former.FirstHistory || FirstHistory == former.History));
 
     public long HistoryOf(int group) => this[group].History == 0 ? History : this[group].History;
 

@@ -79,7 +79,25 @@ internal sealed class RegionBackupFile : IDisposable
     public Stream OpenGroup(SavedRegion region, int group) =>
         OpenEntry(_isFormatOne ? FormatOne.RegionManifest.EntryOf(group) : EntryOf(region.Name, group));
 
+    /// <summary>Returns the history in which a region was formed, or 0 if the backup has none of its groups.</summary>
+    /// <remarks>
+    /// Each group begins with that history. One names a later history if it has begun again without data, or if an earlier build has
+    /// recovered it. So most groups decide.
+    /// </remarks>
+    public long FirstHistoryOf(SavedRegion region)
+    {
+        var saved = region.Groups.Index().Where(group => group.Item.Source != GroupSource.None);
+        var counts = saved.CountBy(group => FirstHistoryOf(region, group.Index));
+        return counts.OrderByDescending(count => count.Value).ThenBy(count => count.Key).FirstOrDefault().Key;
+    }
+
     public void Dispose() => _zip.Dispose();
+
+    private long FirstHistoryOf(SavedRegion region, int group)
+    {
+        using var blocks = OpenGroup(region, group);
+        return new SnapshotFileReader(blocks).Header.Configuration.FirstHistory;
+    }
 
     private void Verify()
     {
