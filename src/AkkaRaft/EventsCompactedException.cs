@@ -3,8 +3,8 @@ using System.Runtime.Serialization;
 namespace AkkaRaft;
 
 /// <summary>
-/// A subscription cannot continue without a gap: the events after its position were discarded, or were lost in a restore, or the
-/// cluster has formed again. Read the state again, and subscribe from now.
+/// A subscription cannot continue without a gap: the events after its position were discarded, or were lost in a restore.
+/// Read the state again, and subscribe from now.
 /// </summary>
 public sealed class EventsCompactedException : RaftException
 {
@@ -36,7 +36,4 @@ public sealed class EventsCompactedException : RaftException
         : base(info, context)
     {
     }
-
-    internal static EventsCompactedException FormedAgain(long position, long oldest) =>
-        new($"The cluster has formed again without its data, so position {position} now means another event. {Remedy}", position, oldest);
 }

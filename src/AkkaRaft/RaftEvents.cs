@@ -92,19 +92,12 @@ public static class RaftEvents
     private static async IAsyncEnumerable<Published<TEvent>> ReadAsync<TEvent>(
         EventPoller poller, EventReader<TEvent> reader, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        // This is answered at once, so the history is known even if the next read waits for a long time.
+        // This is answered at once, so the client has a history even if the next read waits for a long time.
         var start = await poller.ReadAsync(after: -1, cancellationToken).ConfigureAwait(false);
         var position = after ?? start.Last;
-        var history = start.History;
         while (true)
         {
             var page = await poller.ReadAsync(position, cancellationToken).ConfigureAwait(false);
-            if (page.History != history && page.BeganEmpty && position > 0)
-            {
-                throw EventsCompactedException.FormedAgain(position, page.Oldest);
-            }
-
-            history = page.History;
             if (page.IsGap)
             {
                 throw EventsCompactedException.Gap(position, page.Oldest, page.Last);

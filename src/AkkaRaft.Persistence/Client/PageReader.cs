@@ -83,10 +83,7 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
         return page.DeletedTo > read.After && (!isFirstPage || hasMissedSnapshot);
     }
 
-    /// <summary>
-    /// A restored store uses the sequence numbers after its backup again. Its offsets jump forward, so a stream can continue. A store that
-    /// was formed again begins at 1.
-    /// </summary>
+    /// <summary>A restored store reuses the sequence numbers after its backup. Its offsets jump, so a stream can continue.</summary>
     private void ThrowIfItCouldMissEvents(Proto.Page page)
     {
         if (read.HasStream && read.After > page.End)
@@ -97,22 +94,10 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
                 + " Offset.NoOffset().");
         }
 
-        var history = store.Raft.History;
-        if (_end is null || history == _history)
-        {
-            return;
-        }
-
-        if (read.HasPersistenceId)
+        if (read.HasPersistenceId && _end is not null && store.Raft.History != _history)
         {
             throw new InvalidOperationException(
-                "The store was restored or formed again during this read. It may no longer have the events that were read so far.");
-        }
-
-        if (read.After > 0 && page.End < new HistoryStart(history).ContinueAfter(0))
-        {
-            throw new InvalidOperationException(
-                $"The store was emptied during this query, so offset {read.After} now means another event. Begin at Offset.NoOffset().");
+                "The store was restored during this read. It may no longer have the events that were read so far.");
         }
     }
 }

@@ -24,11 +24,8 @@ internal sealed record EventPage(IReadOnlyList<StoredEvent> Events, long Oldest,
     /// <summary>For the reader of one entity: the position to continue after, which may be another entity's. Otherwise 0.</summary>
     public long ReadUpTo { get; init; }
 
-    /// <summary>The history of the server that answers.</summary>
+    /// <summary>The history of the server that answers. Subscribers of format 3 notice an empty cluster only by this.</summary>
     public long History { get; init; }
-
-    /// <summary>Whether that history began empty, and so uses the positions of an earlier one again. After a restore, they jump.</summary>
-    public bool BeganEmpty => Last < new HistoryStart(History).ContinueAfter(0);
 
     /// <summary>Whether the reader's position is not among the valid ones.</summary>
     public bool IsGap => Events.Count == 0 && ReadUpTo == 0;

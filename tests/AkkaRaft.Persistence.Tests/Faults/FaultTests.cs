@@ -198,7 +198,7 @@ public sealed class FaultTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_slow_query_fails_if_the_store_is_emptied_and_has_reached_its_offset_again()
+    public async Task A_query_and_the_recovery_of_an_actor_fail_if_the_store_is_emptied()
     {
         await _store.StartAllAsync(Stores.Patient);
         var system = _store.System;
@@ -210,10 +210,11 @@ public sealed class FaultTests : IAsyncLifetime
         Array.ForEach(StoreProcesses.Nodes, _store.Wipe);
         Array.ForEach(StoreProcesses.Nodes, node => _store.Start(node));
         await Task.WhenAll(StoreProcesses.Nodes.Select(_store.AwaitVoterAsync));
-        await Writer.WithAsync(system, "new", "one", "two");
 
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => reader.NextAsync(CancellationToken.None));
-        Assert.Contains("The store was emptied", failure.Message);
+        var failure = await Assert.ThrowsAsync<QueryFailedException>(() => reader.NextAsync(CancellationToken.None));
+        Assert.Equal((Core.RejectionReason.WrongCluster, true), (failure.Reason, failure.IsFinal));
+        var recovery = await Assert.ThrowsAnyAsync<Exception>(() => Writer.WithAsync(system, "old"));
+        Assert.Contains("does not have the data", recovery.ToString());
     }
 
     /// <summary>Runs a live query by the workload's tag.</summary>
