@@ -57,7 +57,7 @@ internal sealed class PeerPromises(params IEnumerable<PromiseRecord> stored)
         HasChanged = true;
     }
 
-    /// <summary>The highest promise of a directory's other runs. A run's own promises prove nothing about the disk it started from.</summary>
+    /// <summary>The highest promise of a directory's other runs. A run's own prove nothing about the disk it started from.</summary>
     public Promise OfRunsOtherThan(long directory, long run)
     {
         var record = PositionOf(directory) is >= 0 and var position ? _records[position] : default;

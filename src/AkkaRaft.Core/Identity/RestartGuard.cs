@@ -24,7 +24,7 @@ internal sealed class RestartGuard(ServerState state)
     private TimeSpan? _coldUntil;
     private bool _hasHadLeader;
 
-    /// <summary>The commit index of the first leader that has reached this server. It covers whatever the cut write has committed.</summary>
+    /// <summary>The commit index of the first leader to reach this server. It covers whatever the cut write has committed.</summary>
     private LogIndex? _mustReach;
 
     /// <summary>Whether the log may still lack a write that the journal has cut off, and that this server had acknowledged.</summary>

@@ -20,7 +20,7 @@ public sealed record StartAnnounced(ServerId From, ServerId To, Term Term, long 
 public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, long Start, long Round, Promise Promised)
     : RaftMessage(From, To, Term)
 {
-    /// <summary>The sender's current term, which may not be durable yet. This and the rest are for the <see cref="RestartGuard"/>.</summary>
+    /// <summary>The sender's term, which may not be durable yet. This and the rest are for the <see cref="RestartGuard"/>.</summary>
     internal Term CurrentTerm { get; init; }
 
     /// <summary>The sender's last durable entry, or 0 if it never campaigns.</summary>

@@ -35,7 +35,7 @@ internal sealed class CutMark
             + " then damaged. So this node votes only once a leader has reached it, or all other voters have answered.");
     }
 
-    /// <summary>Deletes the file in the background. That needs no sync, because a file that comes back only makes the owner careful.</summary>
+    /// <summary>Deletes the file in the background. That needs no sync: a file that comes back only makes the owner careful.</summary>
     public void Clear()
     {
         _isSet = false;

@@ -17,7 +17,9 @@ internal static class NumberRecord
     {
         var isValid = record.Length == Length
             && BinaryPrimitives.ReadUInt32LittleEndian(record.AsSpan(ChecksumAt)) == Crc32C.Of(record.AsSpan(0, ChecksumAt));
-        return isValid ? [.. record.Chunk(sizeof(long)).Take(count).Select(number => BinaryPrimitives.ReadInt64LittleEndian(number))] : null;
+        return isValid
+            ? [.. record.Chunk(sizeof(long)).Take(count).Select(number => BinaryPrimitives.ReadInt64LittleEndian(number))]
+            : null;
     }
 
     /// <summary>Fills a record whose bytes are all 0.</summary>

@@ -66,7 +66,10 @@ internal sealed class PromiseFile
             if (NumberRecord.Read(record, Numbers) is [Format, var directory, var run, var term, var index, var otherTerm, var otherIndex])
             {
                 yield return new PromiseRecord(
-                    directory, run, new Promise(new Term(term), new LogIndex(index)), new Promise(new Term(otherTerm), new LogIndex(otherIndex)));
+                    directory,
+                    run,
+                    new Promise(new Term(term), new LogIndex(index)),
+                    new Promise(new Term(otherTerm), new LogIndex(otherIndex)));
             }
         }
     }

@@ -474,7 +474,7 @@ public sealed class SafeguardTests
         await nodes.AddAsync(0, "ann");
     }
 
-    /// <summary>Node 1 has missed a write, and node 2 returns with a copy from before it. They give up on node 0, and elect a leader.</summary>
+    /// <summary>Node 1 has missed a write, and node 2 returns with an older copy. They give up on node 0, and elect a leader.</summary>
     private static async Task LoseWritesAsync(ThreeNodes nodes)
     {
         await FillAsync(nodes);

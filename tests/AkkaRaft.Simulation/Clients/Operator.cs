@@ -42,7 +42,7 @@ internal sealed class Operator(World world, SimulationRandom random)
         world.Schedule(world.Now + random.Exponential(300 * Duration.Millisecond), new SimulatedEvent(EventKind.OperatorTurn, 0));
     }
 
-    /// <summary>Whether a server has cut off a write that was only torn, and waits for a voter that will never be back with its data.</summary>
+    /// <summary>Whether a server has cut off a write that was only torn, and waits for a voter whose data are lost.</summary>
     private bool WaitsForLostVoter(SimulatedServer server) => _gone is not null
         && server is { IsOlder: false, Core: { HasCutWrite: true, Leader: null } core }
         && core.AwaitedVoters.Select(id => world.Servers[world.IndexOf(id)])

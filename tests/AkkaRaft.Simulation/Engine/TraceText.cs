@@ -93,7 +93,8 @@ internal static class TraceText
         ReadIndexReply reply => $"ReadIndexReply t{reply.Term} context {reply.ReadContext} index {reply.ReadIndex}",
         StartAnnounced start => $"StartAnnounced t{start.Term} round {start.Round}",
         StartAcknowledged reply => $"StartAcknowledged t{reply.Term} {reply.Start} round {reply.Round} "
-            + $"promised {reply.Promised.Term}:{reply.Promised.Index}, now t{reply.CurrentTerm} last {reply.LastLogTerm}:{reply.LastLogIndex}"
+            + $"promised {reply.Promised.Term}:{reply.Promised.Index}, "
+            + $"now t{reply.CurrentTerm} last {reply.LastLogTerm}:{reply.LastLogIndex}"
             + (reply.IsCold ? " cold" : ""),
         JoinRequest request =>
             $"Join? members {string.Join(" ", request.Members)} without {string.Join(" ", request.Absent)} "

@@ -117,7 +117,7 @@ internal enum FaultKind
     /// <summary>One call of a state machine takes long: on one server like a query, or on all like a command.</summary>
     SlowCall,
 
-    /// <summary>All servers stop, a disk is rolled back to its state at the start of the fault, and they start one after the other.</summary>
+    /// <summary>All servers stop, a disk is rolled back to its state at the start of the fault, and they start in turn.</summary>
     OlderDiskAtColdStart,
 
     /// <summary>One machine or all lose power, and the last write that was durable on one disk is damaged.</summary>

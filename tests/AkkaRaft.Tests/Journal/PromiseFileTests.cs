@@ -80,5 +80,8 @@ public sealed class PromiseFileTests : IDisposable
     private static Promise PromiseOf(long index) => new(new Term(3), new LogIndex(index));
 
     private DataDirectory Lock() => DataDirectory.Lock(
-        _folder.Path, new RaftJournal("none", Config.Empty, Config.Empty), new DirectoryIdentity(ClusterFormat.Latest, "c", "a"), _warnings.Add);
+        _folder.Path,
+        new RaftJournal("none", Config.Empty, Config.Empty),
+        new DirectoryIdentity(ClusterFormat.Latest, "c", "a"),
+        _warnings.Add);
 }

@@ -70,7 +70,9 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
     }
 
     /// <summary>Whether the bytes begin like the frame after a record, whatever their checksum says.</summary>
-    /// <remarks>A recycled file has older frames here, and a new one has zeros. Either of two fields is enough, as one may be damaged.</remarks>
+    /// <remarks>
+    /// A recycled file has older frames here, and a new one has zeros. Either of two fields is enough, as one may be damaged.
+    /// </remarks>
     public static bool MayFollow(ReadOnlySpan<byte> bytes, long record)
     {
         if (bytes.Length < HeaderLength + FixedBodyLength || !bytes[..HeaderLength].ContainsAnyExcept((byte)0))

@@ -17,7 +17,7 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
 
     public ReadOnlySpan<byte> FrameBytes => bytes.AsSpan(Header.Length..End);
 
-    /// <summary>Whether the bytes after the last valid frame were meant to be the next one. Read this after <see cref="ReadToEnd"/>.</summary>
+    /// <summary>Whether the bytes after the last valid frame were meant to be the next. Read this after <see cref="ReadToEnd"/>.</summary>
     public bool EndsWithBrokenFrame => Frame.MayFollow(bytes.AsSpan(End), LastRecord);
 
     public static SegmentScan Of(string path) => Read(path, Array.MaxLength);

@@ -20,7 +20,7 @@ internal interface IReplica
     /// <inheritdoc cref="StateMachineProfile.MinVotersForActivation" />
     int MinVotersForActivation { get; }
 
-    /// <summary>Whether the node has started with a placement. Even a replica without data may then have had some on a later copy.</summary>
+    /// <summary>Whether the node has started with a placement. A replica without data may then have had some on a later copy.</summary>
     bool HasNodeRestarted { get; }
 
     /// <summary>Connects a new server actor to the node, and returns the directory through which it reaches its peers.</summary>
