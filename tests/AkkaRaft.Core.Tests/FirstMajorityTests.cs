@@ -93,7 +93,7 @@ public class FirstMajorityTests
         var cluster = Empty(members: 3);
         cluster.Start(S1);
         cluster.Start(S2);
-        cluster.FormWithout(S1, S3);
+        cluster.Form(S1, S3);
         cluster.RunFor(Enough);
 
         Assert.Null(Propose(cluster));
@@ -130,7 +130,7 @@ public class FirstMajorityTests
 
     private static void Form(ScriptedCluster cluster)
     {
-        cluster.FormWithout(S1, [.. cluster.Nodes.Keys.Skip(1)]);
+        cluster.Form(S1, [.. cluster.Nodes.Keys.Skip(1)]);
         cluster.RunFor(Enough);
     }
 
