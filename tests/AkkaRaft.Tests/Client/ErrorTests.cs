@@ -17,7 +17,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
     [InlineData(RejectionReason.Unreadable, "serializer")]
     [InlineData(RejectionReason.NotAMember, "Ask a member")]
     [InlineData(RejectionReason.ShuttingDown, "is not running")]
-    [InlineData(RejectionReason.LeaderNotReady, "just become leader")]
+    [InlineData(RejectionReason.LeaderNotReady, "leads, but is not ready yet")]
     [InlineData(RejectionReason.DiskFull, "Free some space")]
     public async Task A_refused_proposal_says_why(RejectionReason reason, string words)
     {
@@ -31,6 +31,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
 
     [Theory]
     [InlineData(RejectionReason.NotCaughtUp, "ask the leader or another server")]
+    [InlineData(RejectionReason.LeaderNotReady, "just become leader")]
     [InlineData(RejectionReason.Overloaded, "Reduce the load")]
     public async Task A_refused_query_says_why(RejectionReason reason, string words)
     {
@@ -45,7 +46,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
     [Theory]
     [InlineData(RejectionReason.InvalidChange, "is not allowed")]
     [InlineData(RejectionReason.ChangeInProgress, "another administrative operation")]
-    [InlineData(RejectionReason.LeaderNotReady, "just become leader")]
+    [InlineData(RejectionReason.LeaderNotReady, "leads, but is not ready yet")]
     public async Task A_refused_change_of_members_says_why(RejectionReason reason, string words)
     {
         using var client = ClientOf((_, _) => ScriptedServer.Refuse(reason, "node9 has a used data directory"));
