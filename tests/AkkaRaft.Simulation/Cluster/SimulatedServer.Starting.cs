@@ -26,6 +26,12 @@ internal sealed partial class SimulatedServer
     /// <summary>How many leaders had been elected when all servers stopped, and its disk was rolled back. Otherwise null.</summary>
     public long? ColdStartAfter { get; set; }
 
+    /// <summary>
+    /// That wait would hide a bug of Raft's own rules, such as a forgotten vote. So a server without pre-vote, which runs the plain
+    /// protocol, waits only if its disk was rolled back.
+    /// </summary>
+    private bool WaitsAtColdStart => !DurableLog.Configuration.Voters.IsEmpty && (Options.PreVote || IsOlder);
+
     /// <summary>Restarts the process from an earlier copy of its disk.</summary>
     public void StartFrom(SimulatedDisk copy, long restartAfter = 0)
     {
