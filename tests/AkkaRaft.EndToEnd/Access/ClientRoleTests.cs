@@ -116,7 +116,7 @@ public sealed class ClientRoleTests
         // An envelope gets to the entity's checks, unless its content could be of any type.
         var plain = await region.Ask<Raft.Rejected>(new ShardingEnvelope(RegionNodes.Entity, "text"), Eventually.Timeout);
         Assert.Contains("System.String", plain.Message);
-        var withJson = new ShardingEnvelope(RegionNodes.Entity, new Uri("https://example.org"));
+        var withJson = new ShardingEnvelope(RegionNodes.Entity, new Unbound("text"));
         var inAkkasFormat = new Command(ClientPayloads.ShardingSerializerId, "a", joining.System.Serialization.Serialize(withJson));
         foreach (var request in new object[] { new Raft.Propose(withJson), new AskMessage("", new ProposeRequest(inAkkasFormat), null) })
         {
@@ -178,4 +178,7 @@ public sealed class ClientRoleTests
     private static Task LogsAsync(ClosedNodes nodes, params string[] words) => Eventually.IsTrueAsync(
         () => $"a line with '{string.Join("' and '", words)}' after: {string.Join('\n', nodes.Log.TakeLast(10))}",
         () => Task.FromResult(nodes.Log.Any(line => words.All(line.Contains))));
+
+    /// <summary>Akka's JSON serializer writes this message, and reads it back unchanged.</summary>
+    private sealed record Unbound(string Text);
 }
