@@ -121,14 +121,7 @@ public sealed class OldDiskTests
     {
         await nodes.StartAsync(All);
         await nodes.AddAsync(0, "ann");
-        await nodes.KillAsync(1, 2);
-        Folders.Copy(nodes.DirectoryOf(2), nodes.PathOf("copy"));
-        nodes.Launch(2);
-        await nodes.AddAsync(0, "bob");
-        await nodes.AddAsync(0, "bea");
-        await nodes.KillAsync(0, 2);
-        Directory.Delete(nodes.DirectoryOf(2), recursive: true);
-        Directory.Move(nodes.PathOf("copy"), nodes.DirectoryOf(2));
+        await nodes.RollBackTwoWritesAsync();
     }
 
     /// <summary>The end mark and the promises are not synced, so a power cut takes them back.</summary>

@@ -478,16 +478,7 @@ public sealed class SafeguardTests
     private static async Task LoseWritesAsync(ThreeNodes nodes)
     {
         await FillAsync(nodes);
-        await nodes.KillAsync(1, 2);
-        Folders.Copy(nodes.DirectoryOf(2), nodes.PathOf("copy"));
-        nodes.Launch(2);
-        await nodes.AddAsync(0, "bob");
-
-        // Node 0 stores this write only after it has learned that the one before is committed.
-        await nodes.AddAsync(0, "bea");
-        await nodes.KillAsync(0, 2);
-        Directory.Delete(nodes.DirectoryOf(2), recursive: true);
-        Directory.Move(nodes.PathOf("copy"), nodes.DirectoryOf(2));
+        await nodes.RollBackTwoWritesAsync();
         nodes.Launch(1);
         nodes.Launch(2);
         await nodes.AwaitLiveAsync(1);

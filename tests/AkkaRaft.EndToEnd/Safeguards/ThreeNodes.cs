@@ -95,6 +95,21 @@ internal abstract class ThreeNodes : IAsyncDisposable
         return run.Output;
     }
 
+    /// <summary>Stops all nodes. Only node 0 then has "bob" and "bea": node 1 has missed them, and node 2 is an older copy.</summary>
+    public async Task RollBackTwoWritesAsync()
+    {
+        await KillAsync(1, 2);
+        Folders.Copy(DirectoryOf(2), PathOf("copy"));
+        Launch(2);
+        await AddAsync(0, "bob");
+
+        // Node 0 stores this write only after it has learned that the one before is committed.
+        await AddAsync(0, "bea");
+        await KillAsync(0, 2);
+        Directory.Delete(DirectoryOf(2), recursive: true);
+        Directory.Move(PathOf("copy"), DirectoryOf(2));
+    }
+
     /// <summary>Runs statements in the journal of node 0, and keeps their locks until the connection is disposed.</summary>
     public SqliteConnection Execute(string statements)
     {
