@@ -6,7 +6,7 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// Chooses a client's history with the real client's rule, from what the running servers report. It also checks that the client never
-/// leaves a working history.
+/// leaves a working history, and that it follows exactly the restores of its own cluster.
 /// </summary>
 internal sealed class HistoryFinder(World world, string client, SimulationRandom random)
 {
@@ -44,7 +44,8 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
             FirstHistory = server.FirstHistory,
         };
         var now = TimeSpan.FromTicks(world.Now);
-        if (!_choice.Observe(report, now))
+        var isRefused = !_choice.Observe(report, now);
+        if (isRefused)
         {
             // The client fails with WrongCluster, and its operator restarts it.
             _choice = NewChoice(world);
@@ -53,14 +54,19 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
 
         if (before is not null && world.Histories.Named(_choice.Current) is { } after && after != before)
         {
-            OnMoved(before, after);
+            OnMoved(before, after, isRefused);
         }
     }
 
-    private void OnMoved(ClusterHistory before, ClusterHistory after)
+    private void OnMoved(ClusterHistory before, ClusterHistory after, bool isRefused)
     {
         world.Statistics.ClientMoves++;
         world.Trace?.Note($"{client} moves from history {before.Number} to history {after.Number}");
+        if (isRefused == (after.First == before.First))
+        {
+            var mistake = isRefused ? "refuses a restore of its own cluster" : "follows another cluster";
+            throw new InvariantBrokenException("ClientsKeepTheirHistory", $"{client} {mistake}: history {after.Number}");
+        }
 
         // A client that cannot reach the leader has only its list of voters to go by, and that list may be outdated too.
         var canSeeLeader = world.Network is { ClientLoss: 0, CutsOffLaterMembers: false };

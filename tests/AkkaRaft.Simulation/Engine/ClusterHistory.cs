@@ -11,6 +11,7 @@ internal sealed class ClusterHistory
     {
         Number = number;
         Ledger = ledger;
+        First = this;
         Invariants = new InvariantSet(world, this);
     }
 
@@ -19,6 +20,9 @@ internal sealed class ClusterHistory
 
     /// <summary>Whether it was formed by mistake: a server that its founders did not ask had data of the latest history.</summary>
     public bool IsSecond { get; set; }
+
+    /// <summary>The history in which its cluster was formed. That is an earlier one if this one has restored data.</summary>
+    public ClusterHistory First { get; init; }
 
     public Ledger Ledger { get; }
 

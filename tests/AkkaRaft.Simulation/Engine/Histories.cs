@@ -58,7 +58,7 @@ internal sealed class Histories
             Latest.IsSecond = true;
         }
 
-        Add(new ClusterHistory(_world, _all.Count, new Ledger(former.Ledger, restored, _world.Now)));
+        Add(new ClusterHistory(_world, _all.Count, new Ledger(former.Ledger, restored, _world.Now)) { First = former.First });
         _byName.Add(name, Latest);
         _world.Statistics.Restorations++;
     }
