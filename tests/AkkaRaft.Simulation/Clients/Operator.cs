@@ -46,7 +46,7 @@ internal sealed class Operator(World world, SimulationRandom random)
     private bool WaitsForLostVoter(SimulatedServer server) => _gone is not null
         && server is { IsOlder: false, Core: { HasCutWrite: true, Leader: null } core }
         && core.AwaitedVoters.Select(id => world.Servers[world.IndexOf(id)])
-            .Any(voter => _gone.Contains(voter) || !voter.IsUp || voter.Core!.History != core.History);
+            .Any(voter => _gone.Contains(voter) || (voter.IsUp ? voter.Core!.History != core.History : !voter.IsIntact));
 
     private void Help(SimulatedServer server, StateMachineHalted halt)
     {
