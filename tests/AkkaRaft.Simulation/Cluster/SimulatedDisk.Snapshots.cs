@@ -75,6 +75,7 @@ internal sealed partial class SimulatedDisk
             gone++;
         }
 
+        _lastBeforeTrim = gone > 0 ? _file[_syncedRecords - 1] : _lastBeforeTrim;
         _file.RemoveRange(0, gone);
         _syncedRecords -= gone;
     }

@@ -27,6 +27,9 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     private int _syncedRecords;
     private long _stalledUntil;
 
+    /// <summary>A real journal writes its trim point after this record, and reports damage if it has lost that.</summary>
+    private JournalRecord? _lastBeforeTrim;
+
     /// <summary>Identifies the data directory. Each new directory gets a random value.</summary>
     public long Incarnation { get; private set; } = random.Between(1, long.MaxValue - 1);
 
@@ -56,8 +59,9 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     /// <summary>What the server's peers have promised, as of some earlier time.</summary>
     public IReadOnlyList<PromiseRecord> Promises { get; set; } = [];
 
-    /// <summary>The last record that was durable, if a server has written it.</summary>
-    public JournalRecord? LastWrite => _syncedRecords > 1 && _file[_syncedRecords - 1] is { Sequence: > 0 } last ? last : null;
+    /// <summary>The last record that was durable, if a server has written it, and no trim has followed.</summary>
+    public JournalRecord? LastWrite =>
+        _syncedRecords > 1 && _file[_syncedRecords - 1] is { Sequence: > 0 } last && last != _lastBeforeTrim ? last : null;
 
     public bool IsDamaged => _file.Exists(record => record.IsCorrupt) || _snapshots.Exists(file => !file.IsWhole);
 
@@ -76,6 +80,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         copy._file.AddRange(_file.Take(_syncedRecords));
         copy._snapshots.AddRange(_snapshots);
         copy._syncedRecords = _syncedRecords;
+        copy._lastBeforeTrim = _lastBeforeTrim;
         copy.WasDamaged = WasDamaged;
         copy.HasCutMark = HasCutMark;
         copy.Promises = Promises;
