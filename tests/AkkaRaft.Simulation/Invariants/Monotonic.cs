@@ -51,6 +51,12 @@ internal sealed class Monotonic : Invariant
         var vote = ((server.Index, server.Disk.Incarnation), term);
         if (!_votes.TryAdd(vote, candidate))
         {
+            // No server can know of a campaign that a rollback has erased, and for which nobody has voted. It has not won either.
+            if (server.IsOlder && _votes[vote] == server.Id && _votes.Count(each => each.Key.Term == term && each.Value == server.Id) == 1)
+            {
+                _votes[vote] = candidate;
+            }
+
             var former = _votes[vote];
             Require(former == candidate, server, $"in term {term} it votes for {candidate} after it voted for {former}");
         }
