@@ -163,7 +163,7 @@ internal sealed record ProtocolOptions
     /// <summary>After this long, a state machine that has not finished an entry counts as hung.</summary>
     internal TimeSpan HangTimeout => 10 * MaxApplyDelay;
 
-    /// <summary>How long silent voters hold up the election after a cold start. Machines that boot together need about this long.</summary>
+    /// <summary>How long silent members hold up the election after a cold start. Machines that boot together need about that.</summary>
     internal TimeSpan ColdStartWait => 10 * ElectionTimeoutMax;
 
     internal void Check()

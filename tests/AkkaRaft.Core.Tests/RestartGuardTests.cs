@@ -1,4 +1,6 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
@@ -16,7 +18,7 @@ public sealed class RestartGuardTests
         var scene = Restarted();
         Answer(scene, S2, last: 2);
 
-        Assert.Equal([S3], scene.Server.UnheardVoters);
+        Assert.Equal([S3], scene.Server.UnheardWitnesses);
         Assert.False(GrantsPreVote(scene, S2, last: 2));
         Assert.False(Campaigns(scene));
 
@@ -54,6 +56,31 @@ public sealed class RestartGuardTests
         Assert.False(GrantsPreVote(scene, S2, last: 2));
         Assert.False(GrantsVote(scene, S2, term: 2, last: 2));
         Assert.True(GrantsVote(scene, S3, term: 2, last: 3));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_only_voter_of_an_old_copy_waits_for_a_member_that_may_have_become_one_since(bool isLearner)
+    {
+        var scene = RestartedAlone(isLearner);
+        Assert.Equal([S2], scene.Server.Witnesses);
+        Assert.False(LeadsAfterTimeout(scene));
+
+        scene.Pass(ColdStartWait);
+
+        Assert.True(LeadsAfterTimeout(scene));
+        Assert.Empty(scene.Server.Witnesses);
+    }
+
+    [Fact]
+    public void Any_answer_of_a_server_that_does_not_vote_is_enough()
+    {
+        var scene = RestartedAlone(isLearner: false);
+
+        scene.Step(new StartAnswered(scene.Now, Empty(S2), History: 0));
+
+        Assert.True(LeadsAfterTimeout(scene));
     }
 
     [Fact]
@@ -179,6 +206,21 @@ public sealed class RestartGuardTests
     private static Scene Restarted(bool hasCutWrite = false, int members = 3) => new(
         Disk(Members(members), term: 1, vote: null, 1, 1),
         started: new Started(Now: default) { IsRestart = true, HasCutWrite = hasCutWrite });
+
+    /// <summary>S1 is the only voter. S2 is a learner, or only the settings have it.</summary>
+    private static Scene RestartedAlone(bool isLearner)
+    {
+        var disk = Disk(new ClusterConfiguration([S1], [], isLearner ? [S2] : [], []) { History = 77 }, term: 1, vote: null, 1, 1);
+        disk.Replay(new TermAndVote(T(1), null, 77));
+        return new Scene(disk, started: new Started(Now: default) { IsRestart = true, ListedMembers = isLearner ? [S1] : [S1, S2] });
+    }
+
+    private static bool LeadsAfterTimeout(Scene scene)
+    {
+        scene.ElectionTimeout();
+        scene.DiskCatchesUp();
+        return scene.Server.Role == RaftRole.Leader;
+    }
 
     private static StartAcknowledged Empty(ServerId from) => new(from, S1, T(0), Start: 1, Round: 1, Promised: default);
 

@@ -20,9 +20,15 @@ public sealed class GrownClusterTests : IAsyncLifetime
     public GrownClusterTests() =>
         _cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true, Output = (_, line) => _log.Enqueue(line) });
 
+    private string CopyOfFounder => $"{_cluster.DataFolder(0)}.copy";
+
     public async Task InitializeAsync()
     {
         _httpPort = _cluster.ServeHttp()[0];
+        _cluster.StartNode(0);
+        await _cluster.SetAsync("k", "old");
+        await _cluster.StopAsync(0);
+        Folders.Copy(_cluster.DataFolder(0), CopyOfFounder);
         _cluster.StartNode(0);
         int[] added = [_cluster.StartJoiningNode(), _cluster.StartJoiningNode()];
         await _cluster.SetAsync("k", "kept");
@@ -74,6 +80,26 @@ public sealed class GrownClusterTests : IAsyncLifetime
         await HealthChecks.AwaitAsync(_httpPort, "/readyz", HttpStatusCode.ServiceUnavailable, "node1 has stopped serving");
         using var second = new Stubs(_cluster.EtcdUrls[0]);
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => second.PutAsync("lost"))).StatusCode);
+        Assert.Equal("kept", (await _cluster.Session.KeyValue.GetAsync("k"))!.Value.Text);
+    }
+
+    [Fact]
+    public async Task A_copy_from_when_the_founder_was_alone_waits_for_the_members_in_its_file_and_is_refused()
+    {
+        await _cluster.KillAllAsync();
+        Directory.Delete(_cluster.DataFolder(0), recursive: true);
+        Directory.Move(CopyOfFounder, _cluster.DataFolder(0));
+        var members = _cluster.Nodes.Select(node => $"{{ id = {node.Name}, address = \"{ContactPoint.ShortName(node.Contact)}\" }}");
+        await File.AppendAllTextAsync(_cluster.Nodes[0].ConfigFile, $"akka-raft.members = [{string.Join(", ", members)}]\n");
+        _log.Clear();
+
+        _cluster.StartNode(0);
+        await Eventually.IsTrueAsync("the wait", () => _log.Any(line => line.Contains("for node2, node3 before the first election")));
+        _cluster.StartNode(1);
+        _cluster.StartNode(2);
+
+        await Eventually.IsTrueAsync("the ban", () => File.Exists(Path.Combine(_cluster.DataFolder(0), "banned")));
+        Assert.DoesNotContain(_log, line => line.Contains("leader node1"));
         Assert.Equal("kept", (await _cluster.Session.KeyValue.GetAsync("k"))!.Value.Text);
     }
 

@@ -120,8 +120,11 @@ internal sealed class ProtocolView(
     /// <inheritdoc cref="RestartGuard.HasCutWrite" />
     public bool HasCutWrite => state.Guard.HasCutWrite;
 
+    /// <inheritdoc cref="RestartGuard.Witnesses" />
+    public IReadOnlyList<ServerId> Witnesses => [.. state.Guard.Witnesses];
+
     /// <inheritdoc cref="RestartGuard.Unheard" />
-    public IReadOnlyList<ServerId> UnheardVoters => [.. state.Guard.Unheard];
+    public IReadOnlyList<ServerId> UnheardWitnesses => [.. state.Guard.Unheard];
 
     /// <inheritdoc cref="RestartGuard.Awaited" />
     public IReadOnlyList<ServerId> AwaitedVoters => [.. state.Guard.Awaited];

@@ -22,6 +22,9 @@ internal sealed record Started(TimeSpan Now) : RaftInput(Now)
 
     /// <summary>Whether the journal has cut a broken write off its end, and no leader has made up for that since.</summary>
     public bool HasCutWrite { get; init; }
+
+    /// <summary>The members in the server's settings. An old copy of its disk may not know them all.</summary>
+    public IReadOnlyList<ServerId> ListedMembers { get; init; } = [];
 }
 
 /// <summary>A message from a peer has arrived.</summary>

@@ -17,10 +17,15 @@ namespace AkkaRaft.Core.Identity;
 /// only for <see cref="ProtocolOptions.ColdStartWait"/>. But if the journal has cut a write off its end, the guard holds until a leader has
 /// brought the log up to date.
 /// </para>
+/// <para>
+/// An old copy also has an old list of voters, and may be a majority of those. So a cold start waits for the learners too, and for the
+/// members in the settings. Their logs do not count, but their promises may prove the rollback to the <see cref="StartCheck"/>.
+/// </para>
 /// </remarks>
 internal sealed class RestartGuard(ServerState state)
 {
     private readonly Dictionary<ServerId, StartAcknowledged> _answers = [];
+    private readonly SortedSet<ServerId> _unheardNonVoters = [];
     private TimeSpan? _coldUntil;
     private bool _hasHadLeader;
 
@@ -32,8 +37,11 @@ internal sealed class RestartGuard(ServerState state)
 
     public bool IsActive => HasCutWrite || state.Now < _coldUntil;
 
-    /// <summary>The voters that have not described their logs yet, while that matters.</summary>
-    public IEnumerable<ServerId> Unheard => IsActive ? state.OtherVoters.Where(voter => !_answers.ContainsKey(voter)) : [];
+    /// <summary>The servers to ask after a start, because they may know more than this server's disk.</summary>
+    public IEnumerable<ServerId> Witnesses => state.OtherVoters.Union(UnheardNonVoters);
+
+    /// <summary>The witnesses that have not answered yet, while that matters.</summary>
+    public IEnumerable<ServerId> Unheard => IsActive ? Witnesses.Where(witness => !_answers.ContainsKey(witness)) : [];
 
     /// <summary>The voters that are unheard, or have a later log than this server. One of the latter must become the leader.</summary>
     public IEnumerable<ServerId> Awaited =>
@@ -41,22 +49,37 @@ internal sealed class RestartGuard(ServerState state)
 
     public bool AllowsCampaign => Allows(state.Id, state.CurrentTerm.Next, state.Log.LastIndex, state.Log.LastTerm);
 
+    private IEnumerable<ServerId> UnheardNonVoters => state.Now < _coldUntil ? _unheardNonVoters : [];
+
     /// <summary>Whether this server may vote for a candidate in a term.</summary>
     /// <remarks>The lost part of the journal may also have held a vote, in any term that another voter has reached.</remarks>
-    public bool Allows(ServerId candidate, Term term, LogIndex lastLogIndex, Term lastLogTerm) => !IsActive || state.OtherVoters.All(
-        voter => voter == candidate || (IsAsRecentAs(voter, lastLogIndex, lastLogTerm) && term > _answers[voter].CurrentTerm));
+    public bool Allows(ServerId candidate, Term term, LogIndex lastLogIndex, Term lastLogTerm)
+    {
+        return !IsActive || (!UnheardNonVoters.Any() && state.OtherVoters.All(voter => voter == candidate || Covers(voter)));
+
+        bool Covers(ServerId voter) => IsAsRecentAs(voter, lastLogIndex, lastLogTerm) && term > _answers[voter].CurrentTerm;
+    }
 
     public void OnStarted(Started started)
     {
         HasCutWrite = started.HasCutWrite;
         _coldUntil = started.IsRestart ? state.Now + state.Options.ColdStartWait : null;
+
+        // Restored data has no history yet, so no server remembers its promises.
+        if (state.History.Id != 0)
+        {
+            var members = state.Configuration.Members.Concat(started.ListedMembers);
+            _unheardNonVoters.UnionWith(members.Where(member => member != state.Id && !state.Configuration.IsVoter(member)));
+        }
     }
 
     /// <summary>Records a peer's answer, and returns whether it counts.</summary>
     public bool OnAnswered(StartAnswered answered)
     {
-        // A server without this history's data cannot say what its former disk has.
         var answer = answered.Answer;
+        _unheardNonVoters.Remove(answer.From);
+
+        // A server without this history's data cannot say what its former disk has.
         if (!IsActive || answered.History != state.History.Id || !state.Configuration.IsVoter(answer.From))
         {
             return false;

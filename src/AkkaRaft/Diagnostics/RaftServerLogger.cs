@@ -65,11 +65,11 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void WaitsToBeAdded(Term term) =>
         Info(term, "waiting to be added to a cluster. {Advice}", FormationText.HowToAdd(settings.ServerId, settings.Members));
 
-    public void WaitsForVoters(Term term, IReadOnlyList<ServerId> voters, TimeSpan limit) => Info(
+    public void WaitsForMembers(Term term, IReadOnlyList<ServerId> members, TimeSpan limit) => Info(
         term,
-        "waiting up to {Seconds} s for {Voters} before the first election, because a silent voter may have later writes",
+        "waiting up to {Seconds} s for {Members} before the first election, because a silent member may have later writes",
         Math.Ceiling(limit.TotalSeconds),
-        string.Join(", ", voters));
+        string.Join(", ", members));
 
     public void Waits(Term term, FormationStatus formation)
     {

@@ -147,13 +147,13 @@ internal sealed class ServerStart(
         }
     }
 
-    /// <summary>Asks the voters that have not answered yet, because a new link may lead to one of them.</summary>
-    public void AskUnanswered() => Announce(OtherVoters);
+    /// <summary>Asks the servers that have not answered yet, because a new link may lead to one of them.</summary>
+    public void AskUnanswered() => Announce(server.Protocol.Witnesses);
 
-    /// <summary>Asks the voters whose answers are still needed. Any one of them may hold the only evidence of a disk rollback.</summary>
+    /// <summary>Asks the servers whose answers are still needed. Any one of them may hold the only evidence of a disk rollback.</summary>
     public void AskAgain()
     {
-        foreach (var announcement in peers.StartCheck.RepeatedAnnouncementsTo(OtherVoters))
+        foreach (var announcement in peers.StartCheck.RepeatedAnnouncementsTo(server.Protocol.Witnesses))
         {
             peers.Send(announcement);
         }
@@ -164,7 +164,12 @@ internal sealed class ServerStart(
     /// <summary>Returns the inputs that begin the protocol.</summary>
     public IReadOnlyList<RaftInput> FirstInputs()
     {
-        var started = new Started(server.Now) { IsRestart = _isRestart, HasCutWrite = setup.Cut is { IsSet: true } };
+        var started = new Started(server.Now)
+        {
+            IsRestart = _isRestart,
+            HasCutWrite = setup.Cut is { IsSet: true },
+            ListedMembers = [.. settings.Members.Select(member => member.Id)],
+        };
         return [started, .. peers.StartCheck.TakeAnswers(server.Now)];
     }
 
@@ -173,9 +178,9 @@ internal sealed class ServerStart(
         // A peer may have started while this server waited for the answers.
         AskUnanswered();
         SetTimerIfNeeded();
-        if (server.Protocol is { HasCutWrite: false, UnheardVoters: [_, ..] unheard })
+        if (server.Protocol is { HasCutWrite: false, UnheardWitnesses: [_, ..] unheard })
         {
-            server.Logger.WaitsForVoters(server.CurrentTerm, unheard, settings.Protocol.ColdStartWait);
+            server.Logger.WaitsForMembers(server.CurrentTerm, unheard, settings.Protocol.ColdStartWait);
         }
 
         if (settings.Join && !server.Protocol.Configuration.Members.Any())
@@ -377,7 +382,7 @@ internal sealed class ServerStart(
 
     private void SetTimerIfNeeded()
     {
-        if (peers.StartCheck.NeedsTimer(OtherVoters))
+        if (peers.StartCheck.NeedsTimer(server.Protocol.Witnesses))
         {
             server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), settings.Protocol.ElectionTimeoutMax);
         }

@@ -85,9 +85,9 @@ internal sealed partial class SimulatedServer
 
     private void AskAgain()
     {
-        if (Process == ProcessState.Running && _startCheck!.NeedsTimer(Core!.OtherVoters))
+        if (Process == ProcessState.Running && _startCheck!.NeedsTimer(Core!.Witnesses))
         {
-            Announce(_startCheck.RepeatedAnnouncementsTo(Core.OtherVoters));
+            Announce(_startCheck.RepeatedAnnouncementsTo(Core.Witnesses));
             AskAgainAfter(Options.ElectionTimeoutMax);
         }
     }

@@ -171,7 +171,7 @@ internal sealed partial class SimulatedServer
     private void TakePart()
     {
         IsAsking = false;
-        Step(new Started(LocalTime) { IsRestart = WaitsAtColdStart, HasCutWrite = Disk.HasCutMark });
+        Step(new Started(LocalTime) { IsRestart = WaitsAtColdStart, HasCutWrite = Disk.HasCutMark, ListedMembers = [.. Members] });
         StepAnswers();
         if (Absent.Count > 0 && Core is { History: 0 })
         {

@@ -145,7 +145,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
         if (Server is { } server)
         {
-            SendAll(server, _startCheck.AnnouncementsTo(server.OtherVoters));
+            SendAll(server, _startCheck.AnnouncementsTo(server.Witnesses));
         }
     }
 
@@ -300,11 +300,11 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     private void AskAgainLater(ProtocolView server)
     {
-        if (_startCheck.NeedsTimer(server.OtherVoters))
+        if (_startCheck.NeedsTimer(server.Witnesses))
         {
             Later(server, server.Options.ElectionTimeoutMax, () =>
             {
-                SendAll(server, _startCheck.RepeatedAnnouncementsTo(server.OtherVoters));
+                SendAll(server, _startCheck.RepeatedAnnouncementsTo(server.Witnesses));
                 AskAgainLater(server);
             });
         }
