@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
@@ -74,6 +75,23 @@ public class SecondClusterTests
 
         scene.Receive(new PreVote(S3, S1, T(3), I(9), T(3)), incarnation: 30, Older);
         Assert.Equal(S3, scene.Server.OlderHistory?.Member);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_was_absent_stops_a_new_cluster_only_if_that_has_never_had_a_majority(bool hasMajority)
+    {
+        ServerId[] founders = hasMajority ? [S1, S2] : [S1];
+        ServerId[] absent = hasMajority ? [S3] : [S2, S3];
+        var formed = new ClusterConfiguration(founders, [], absent, [], promotable: absent) { Founders = [.. founders], History = New };
+        var disk = Disk(formed.AwaitingMajority(), term: 1, vote: null, []);
+        disk.Replay(new TermAndVote(T(1), null, New));
+        var scene = new Scene(disk);
+
+        scene.Receive(new PreVote(S3, S1, T(3), I(9), T(3)), incarnation: 30, Older);
+
+        Assert.Equal(!hasMajority, scene.Server.UnhealthyReasons.HasFlag(UnhealthyReasons.SecondCluster));
     }
 
     private void PassTimeouts(int count)

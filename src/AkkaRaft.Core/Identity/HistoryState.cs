@@ -90,7 +90,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
 
     /// <summary>
     /// Records a request from another history, which shows that this server is a member there. If it has founded a later one without the
-    /// sender, it had an outdated list of members. It then belongs to a second cluster, and stops.
+    /// sender, it had an outdated list of members, or a mistaken order. It then belongs to a second cluster, and stops.
     /// </summary>
     /// <remarks>
     /// A restored cluster never stops, and neither does a member that was added later. An operator has chosen those, and a survivor of the
@@ -102,8 +102,11 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         var configuration = state.Configuration;
         var isFounder = !IsRestored && configuration.Founders.Contains(state.Id);
 
+        // An operator may have done without a member on purpose. That choice stands once the cluster has accepted commands.
+        var isExcused = configuration.IsMember(other.Member) && !configuration.AwaitsMajority;
+
         // A founder that was removed later was not left out. Only a wall clock would say that its history is the first.
-        var wasLeftOut = !configuration.IsMember(other.Member) && !configuration.Founders.Contains(other.Member);
+        var wasLeftOut = !isExcused && !configuration.Founders.Contains(other.Member);
         if (isFounder && wasLeftOut && other.History < Id)
         {
             OlderHistory ??= other;

@@ -173,7 +173,7 @@ internal sealed class ProblemMonitor(
 
     private IEnumerable<ServerProblem> Warnings()
     {
-        if (server.Protocol.Configuration.WhyTooFewVoters is { } tooFew && server.Protocol.Formation is null)
+        if (server.Protocol.Configuration.WhyTooFewVoters is { } tooFew && server.Protocol is { Formation: null, OlderHistory: null })
         {
             yield return new(ProblemKind.TooFewVoters, $"{Id} {tooFew}, with {server.Commands.Quote("member remove MEMBER")}");
         }
