@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Client;
@@ -35,6 +36,9 @@ internal sealed class KnownLeader(HistoryChoice histories)
 
     public IReadOnlyList<ServerId> UnresponsiveMembers { get; private set; } = [];
 
+    /// <summary>What the last server to report its status has said, if that waits for an operator to form the cluster.</summary>
+    public string? WhyNotFormed { get; private set; }
+
     public void Forget() => Path = null;
 
     /// <summary>Stops using the leader until the term changes or the leader itself confirms its leadership.</summary>
@@ -64,6 +68,9 @@ internal sealed class KnownLeader(HistoryChoice histories)
             return true;
         }
 
+        WhyNotFormed = status.Formation is { NeedsOperator: true } formation
+            ? $"{status.Server} {FormationText.Of(status.Server, formation, status.Members)}"
+            : null;
         ServerId[] voters = [.. status.Members.Select(member => member.Id).Except(status.Learners)];
         var report = new HistoryReport(NameOf(status), status.History, voters, status.CommitIndex)
         {

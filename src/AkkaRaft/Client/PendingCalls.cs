@@ -621,6 +621,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private string WhyNotSent(Call call) => contacts.Leader switch
     {
         { Path: null, LastAnswer: null } => "no server has answered",
+        { Path: null, WhyNotFormed: { } why } => why,
         { Path: null } => "no leader was found. An election is in progress, or a majority of the members is unreachable",
         var leader when _opening is not null && call.InSession is null => $"{leader.Id} did not open a session in time",
         var leader => $"{leader.Id}, the last known leader, is not responding",

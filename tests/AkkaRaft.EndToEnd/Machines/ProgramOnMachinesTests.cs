@@ -46,7 +46,7 @@ public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Contains($"has no data in {_site.Nodes["node2"].Folder}/elsewhere/data/node2,", why);
         var notes = (await NodesAsync("--contact node2.example.com:4051")).Select(node => $"{node.GetProperty("note")}");
         Assert.EndsWith(notes.Single(note => note.Contains("/node2,")), why);
-        Assert.NotEqual(0, (await TryRunAsync($"get balance --timeout 3 {First}")).ExitCode);
+        Assert.Contains("is waiting for an operator to form the cluster", (await TryRunAsync($"get balance --timeout 5 {First}")).Error);
 
         nodes = await RestartAsync(nodes, ".");
         Assert.Equal("100", (await RunAsync($"get balance --timeout 50 {First}")).Trim());
