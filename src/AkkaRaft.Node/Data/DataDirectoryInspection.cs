@@ -37,6 +37,14 @@ internal static class DataDirectoryInspection
             inspection => inspection.Errors);
     }
 
+    /// <summary>Returns where the last write of a stopped node's journal is broken, or null. The journal must be free of errors.</summary>
+    public static string? FindBrokenWrite(string path, string? journal)
+    {
+        path = Path.GetFullPath(path);
+        var server = DirectoryIdentity.Read(path).Server;
+        return JournalSource.FilesAt(journal ?? JournalSource.Locate(path, server))?.FindBrokenWrite(server);
+    }
+
     public static DirectoryIdentity IdentityOf(string path)
     {
         try

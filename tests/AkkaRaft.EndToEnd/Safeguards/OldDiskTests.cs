@@ -1,4 +1,5 @@
 using AkkaRaft.Data;
+using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Journal;
 using AkkaRaft.Testing;
@@ -88,6 +89,8 @@ public sealed class OldDiskTests
     {
         await using var nodes = new ProgramNodes { Journal = journal };
         await DamageLastWriteAsync(nodes);
+        Assert.Contains("All checksums are valid", (await CommandLineRun.RunAsync(["inspect", nodes.DirectoryOf(0)])).AssertSucceeded());
+        Assert.Contains("The last write is broken", (await CommandLineRun.RunAsync(["inspect", nodes.DirectoryOf(2)])).AssertSucceeded());
         nodes.Launch(1);
         nodes.Launch(2);
         await Eventually.IsTrueAsync("the advice", async () => (await nodes.RunAsync("status")).Output.Contains(CutMarkOf(nodes, 2)));

@@ -74,14 +74,18 @@ internal static class InspectCommand
         }
 
         var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
-        Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
+        var broken = obstacle is null && inspection.Errors.Count == 0 ? DataDirectoryInspection.FindBrokenWrite(path, journal) : null;
+        Console.WriteLine(
+            json ? JsonSerializer.Serialize(ToJson(inspection, broken), JsonSerializerOptions.Web) : ToText(inspection, broken));
         return inspection.Errors.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
     private static async Task<int> InspectRegionAsync(string path, bool json, string? journal, bool isInUse)
     {
         var inspection = await DataDirectoryInspection.OfRegionAsync(path, journal, isInUse);
-        Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
+        var broken = !isInUse && inspection.Errors.Count == 0 ? DataDirectoryInspection.FindBrokenWrite(path, journal) : null;
+        Console.WriteLine(
+            json ? JsonSerializer.Serialize(ToJson(inspection, broken), JsonSerializerOptions.Web) : ToText(inspection, broken));
         return inspection.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -105,19 +109,19 @@ internal static class InspectCommand
         }
     }
 
-    private static string ToText(InspectedDirectory inspection)
+    private static string ToText(InspectedDirectory inspection, string? brokenWrite)
     {
         string?[] lines =
         [
             $"{inspection.Path}: server '{inspection.Identity.Server}' of cluster '{inspection.Identity.Cluster}'.",
             inspection.Journal.Facts?.ToString(),
             .. StateOf(inspection),
-            .. VerdictOn(inspection.Errors, inspection.IsDamaged),
+            .. VerdictOn(inspection.Errors, inspection.IsDamaged, brokenWrite),
         ];
         return string.Join(Environment.NewLine, lines.OfType<string>());
     }
 
-    private static string ToText(RegionInspection inspection)
+    private static string ToText(RegionInspection inspection, string? brokenWrite)
     {
         string?[] lines =
         [
@@ -125,7 +129,7 @@ internal static class InspectCommand
             inspection.Facts?.ToString(),
             .. inspection.Replicas.SelectMany(replica => LinesOf(replica.Key, replica.Value)),
             inspection is { Replicas.Count: 0, Errors.Count: 0 } ? "The node has no replicas." : null,
-            .. VerdictOn(inspection.Errors, inspection.IsDamaged),
+            .. VerdictOn(inspection.Errors, inspection.IsDamaged, brokenWrite),
             inspection.Ban is { } ban ? $"BANNED {ban}" : null,
         ];
         return string.Join(Environment.NewLine, lines.OfType<string>());
@@ -157,11 +161,18 @@ internal static class InspectCommand
         ];
     }
 
-    private static IEnumerable<string> VerdictOn(IReadOnlyList<string> errors, bool isDamaged) =>
-    [
-        .. errors.Select(error => $"{LabelOf(isDamaged)} {error}"),
-        errors.Count == 0 ? "All checksums are valid." : $"{errors.Count} errors.",
-    ];
+    private static IEnumerable<string> VerdictOn(IReadOnlyList<string> errors, bool isDamaged, string? brokenWrite)
+    {
+        if (errors.Count > 0)
+        {
+            return [.. errors.Select(error => $"{LabelOf(isDamaged)} {error}"), $"{errors.Count} errors."];
+        }
+
+        return brokenWrite is null
+            ? ["All checksums are valid."]
+            : [$"The last write is broken, {brokenWrite}. A crash has probably interrupted it, but it may have been acknowledged. The node"
+                + " will cut it off when it starts. All other checksums are valid."];
+    }
 
     private static string ToText(InspectedSnapshot snapshot)
     {
@@ -210,7 +221,7 @@ internal static class InspectCommand
         error = snapshot.Error,
     };
 
-    private static object ToJson(RegionInspection inspection) => new
+    private static object ToJson(RegionInspection inspection, string? brokenWrite) => new
     {
         path = inspection.Directory,
         region = inspection.Region,
@@ -218,10 +229,11 @@ internal static class InspectCommand
         journalFile = inspection.Facts as SqliteFacts,
         journalLog = inspection.Facts as FileJournalFacts,
         groups = inspection.Replicas.Select(replica => new { group = replica.Key, replica = ToJson(replica.Value) }),
+        brokenWrite,
         errors = inspection.Problems,
     };
 
-    private static object ToJson(InspectedDirectory inspection) => new
+    private static object ToJson(InspectedDirectory inspection, string? brokenWrite = null) => new
     {
         path = inspection.Path,
         server = inspection.Identity.Server,
@@ -239,6 +251,7 @@ internal static class InspectCommand
         lastEntry = inspection.Journal.State.LastIndex.Value,
         members = inspection.Journal.Configuration?.Members.Select(member => member.Value),
         snapshots = inspection.Snapshots.Select(ToJson),
+        brokenWrite,
         errors = inspection.Errors,
     };
 }
