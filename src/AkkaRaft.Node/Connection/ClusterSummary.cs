@@ -20,6 +20,9 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 
     public bool HasMovedMembers { get; private init; }
 
+    /// <summary>The servers that refuse to vote, because they have cut a write off their journals.</summary>
+    public string WaitingAfterCut { get; private init; } = "";
+
     public int Majority => (Voters / 2) + 1;
 
     public bool HasQuorum => Voters > 0 && Answering >= Majority;
@@ -45,8 +48,12 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
             NeedsOperator = up.Exists(status => status.Formation is { NeedsOperator: true }),
             WaitingToBeAdded = string.Join(", ", WaitingToBeAddedIn(up)),
             CutOff = CutOffOf(up),
-            HasMovedMembers = up.Exists(status => status.Problems.Any(problem => problem.Kind == ProblemKind.AddressChanged)),
+            HasMovedMembers = ServersWith(ProblemKind.AddressChanged).Any(),
+            WaitingAfterCut = string.Join(", ", ServersWith(ProblemKind.WriteCutOff)),
         };
+
+        IEnumerable<ServerId> ServersWith(ProblemKind kind) =>
+            up.Where(status => status.Problems.Any(problem => problem.Kind == kind)).Select(status => status.Server).Distinct();
     }
 
     public string ToText(double? entriesPerSecond = null)
@@ -64,6 +71,8 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
             { IsForming: true } => "not formed yet. All members have to start first.",
             { HasQuorum: false } => $"no quorum. {answer}, and {Majority} are needed: writes wait.",
             { Leader: { } leader } => $"{leader} leads in term {Term}, {answer}.{rate}",
+            { WaitingAfterCut.Length: > 0 } =>
+                $"no leader in term {Term}. {answer}, but a write that may have been acknowledged is missing on {WaitingAfterCut}.",
             { HasMovedMembers: true } => $"no leader in term {Term}. {answer}, but the log has outdated addresses for them.",
             { CutOff: var (candidate, member) } =>
                 $"no leader in term {Term}. {answer}, but {candidate} cannot reach {member}: check the address of"

@@ -233,6 +233,8 @@ internal static class StatusReport
             .. lost.Select(member => $"{member} has not responded for a minute. If it is gone permanently, run"
                 + $" {OperatorCommands.At(leader!.Contact).Quote($"member remove {member}")}"),
             leader is null ? AdviceOnLostMajority(all) : null,
+            AdviceOnForming(all),
+            .. all.RunningServers().Select(status => AdviceOnNonMember(status, leader?.Status)),
             .. all.RunningServers().SelectMany(status => status.Problems).Select(AdviceOn),
             all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? FormationText.OtherHistoryAdvice : null,
         ];
@@ -246,6 +248,18 @@ internal static class StatusReport
         { MakesUnhealthy: true } or { Kind: ProblemKind.StatesDisagree or ProblemKind.Alarm } => $"Error: {problem.Description}",
         _ => $"Warning: {problem.Description}",
     };
+
+    /// <summary>Repeats one node's note, because a command cannot be copied from a cell that wraps.</summary>
+    private static string? AdviceOnForming(IReadOnlyList<NodeReport> all) =>
+        all.RunningServers().Find(status => status.Formation is { NeedsOperator: true }) is { Formation: { } formation } waiting
+            ? $"{waiting.Server} {FormationText.Of(waiting.Server, formation, waiting.Members)}"
+            : null;
+
+    /// <summary>An empty server learns the members from a snapshot, so it may not know that it has been removed.</summary>
+    private static string? AdviceOnNonMember(RaftStatus status, RaftStatus? leader) =>
+        status.Formation is { Found.Count: > 0, Restored.Count: 0 } && leader?.Members.All(member => member.Id != status.Server) == true
+            ? $"{status.Server} is not a member. {FormationText.HowToAdd(status.Server, status.Members, leader.Server)}"
+            : null;
 
     private static string? AdviceOnLostMajority(IReadOnlyList<NodeReport> all)
     {

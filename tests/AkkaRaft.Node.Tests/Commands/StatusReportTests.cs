@@ -1,5 +1,7 @@
 using System.Text.Json;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Connection;
 using Spectre.Console;
@@ -57,6 +59,33 @@ public sealed class StatusReportTests
         var summary = ClusterSummary.Of([Report("node1", RaftRole.Candidate, term: 4), Report("node2", RaftRole.Follower, term: 3)]);
 
         Assert.Equal("Cluster test: no leader in term 4. 2 of 3 voters answer: an election will follow.", summary.ToText());
+    }
+
+    [Fact]
+    public void No_election_is_promised_while_a_node_waits_for_the_copy_of_its_cut_write()
+    {
+        var cut = Report("node2", RaftRole.Follower, term: 4);
+        cut = cut with { Status = cut.Status! with { Problems = [new ServerProblem(ProblemKind.WriteCutOff, "node2 has cut a write")] } };
+
+        var summary = ClusterSummary.Of([Silent("node1"), cut, Report("node3", RaftRole.PreCandidate, term: 4)]);
+
+        Assert.EndsWith("2 of 3 voters answer, but a write that may have been acknowledged is missing on node2.", summary.ToText());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_empty_node_is_told_how_to_be_added_only_if_the_leader_does_not_list_it(bool isRemoved)
+    {
+        var leader = Report("node1", RaftRole.Leader, term: 4);
+        leader = leader with { Status = leader.Status! with { Members = [.. leader.Status.Members.Take(isRemoved ? 2 : 3)] } };
+        var found = new HistoryFound(new ServerId("node1"), History: 1, ClusterConfiguration.Empty);
+        var empty = Report("node3", RaftRole.Follower, term: 0);
+        empty = empty with { Status = empty.Status! with { History = 0, Formation = new FormationStatus([], [], [], [found]) } };
+
+        var advice = JsonDocument.Parse(StatusReport.ToJson([leader, empty])).RootElement.GetProperty("advice").ToString();
+
+        Assert.Equal(isRemoved, advice.Contains("member add node3", StringComparison.Ordinal));
     }
 
     [Fact]
