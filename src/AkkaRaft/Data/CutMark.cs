@@ -32,7 +32,8 @@ internal sealed class CutMark
         _isSet = true;
         _directory.Warn(
             $"cutting a broken write off the journal, {where}. A crash has probably interrupted it, but it may have been acknowledged and"
-            + " then damaged. So this node votes only once a leader has reached it, or all other voters have answered.");
+            + " then damaged. So this node votes only once a leader has reached it, or all other voters have answered. If a peer"
+            + " remembers that it was acknowledged, this node stops, like an old copy.");
     }
 
     /// <summary>Deletes the file in the background. That needs no sync: a file that comes back only makes the owner careful.</summary>
