@@ -144,6 +144,18 @@ public sealed class RestartGuardTests
         Assert.True(GrantsVote(scene, S2, term: 5, last: 2));
     }
 
+    /// <summary>Regression: on slow disks, a write of the term delayed each vote beyond the timeout (seed 2027010917492).</summary>
+    [Fact]
+    public void The_term_of_an_election_is_written_only_with_the_vote()
+    {
+        var scene = Restarted(hasCutWrite: true);
+        Answer(scene, S2, last: 2);
+
+        Answer(scene, S2, last: 2, term: 2);
+
+        Assert.Equal(T(1), scene.Server.CurrentTerm);
+    }
+
     [Fact]
     public void A_cut_is_made_up_for_only_when_the_committed_entries_are_durable()
     {

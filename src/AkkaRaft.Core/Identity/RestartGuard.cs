@@ -73,7 +73,7 @@ internal sealed class RestartGuard(ServerState state)
         }
     }
 
-    /// <summary>Records a peer's answer, and returns whether it counts.</summary>
+    /// <summary>Records a peer's answer, and returns whether elections must now be beyond its term.</summary>
     public bool OnAnswered(StartAnswered answered)
     {
         var answer = answered.Answer;
@@ -90,9 +90,11 @@ internal sealed class RestartGuard(ServerState state)
             _coldUntil = null;
         }
 
-        // A later answer may already have the term of the election that this server is asked to vote in.
-        _answers[answer.From] = _answers.TryGetValue(answer.From, out var first) ? answer with { CurrentTerm = first.CurrentTerm } : answer;
-        return true;
+        // A later answer may already have the term of the election that this server is asked to vote in. Adopting it would put
+        // another write before that of the vote, and on a slow disk each vote would then come too late.
+        var first = _answers.GetValueOrDefault(answer.From);
+        _answers[answer.From] = first is null ? answer : answer with { CurrentTerm = first.CurrentTerm };
+        return first is null;
     }
 
     /// <summary>Ends the guard once a leader has made it unnecessary. Call this after each input.</summary>
