@@ -9,7 +9,7 @@ internal sealed record Backup(SimulatedDisk Disk, Term Term, LogIndex LastIndex,
 {
     public static Backup Of(SimulatedServer server) => new(
         server.Disk.Copy(), server.DurableTerm, new LogIndex(server.DurableLog.LastIndex), server.HistoryName,
-        server.DurableLog.Configuration.Origin);
+        server.DurableLog.Configuration.FirstHistory);
 
     /// <summary>
     /// A disk from which a server starts a new history with this data. Its last entry makes that server the only voter, and the other
