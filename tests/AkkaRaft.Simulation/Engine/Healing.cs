@@ -181,7 +181,9 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     {
         foreach (var server in _healed)
         {
-            _mostApplied[server.Index] = Math.Max(_mostApplied[server.Index], server.Core?.LastApplied.Value ?? 0);
+            // A halted member gets the leader's state only once the leader is past its own halts.
+            var pacer = server.Core?.Halt is not null && world.Leader is { Core.Halt: not null } halted ? halted : server;
+            _mostApplied[server.Index] = Math.Max(_mostApplied[server.Index], pacer.Core?.LastApplied.Value ?? 0);
         }
     }
 
