@@ -12,6 +12,11 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
 {
     private HistoryChoice _choice = NewChoice(world);
 
+    /// <summary>Whether a fault kept servers from answering in the last round. The next one begins with what the client saw then.</summary>
+    private bool _wasCutOff;
+
+    private bool IsCutOff => world.Network is not { ClientLoss: 0, CutsOffLaterMembers: false };
+
     /// <summary>Asks the servers in a random order. Some do not answer, and now and then only the founders do.</summary>
     public ClusterHistory Choose()
     {
@@ -29,6 +34,7 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
             }
         }
 
+        _wasCutOff = IsCutOff;
         return world.Histories.Named(_choice.Current) ?? world.Histories.Latest;
     }
 
@@ -69,7 +75,7 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
         }
 
         // A client that cannot reach the leader has only its list of voters to go by, and that list may be outdated too.
-        var canSeeLeader = world.Network is { ClientLoss: 0, CutsOffLaterMembers: false };
+        var canSeeLeader = !IsCutOff && !_wasCutOff;
         if (after.IsSecond && canSeeLeader && HasWorkedFor(before, Duration.Second))
         {
             throw new InvariantBrokenException("ClientsKeepTheirHistory", $"{client} leaves history {before.Number}, which has a leader");
