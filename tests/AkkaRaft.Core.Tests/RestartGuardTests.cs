@@ -83,6 +83,34 @@ public sealed class RestartGuardTests
         Assert.True(LeadsAfterTimeout(scene));
     }
 
+    /// <summary>Regression: an old copy's wait ended before that of its late witness, and it won (region seed 2027010952534).</summary>
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_server_outwaits_a_late_voter_only_if_that_has_a_later_log(long last, bool campaigns)
+    {
+        var scene = Restarted();
+        scene.Pass(ColdStartWait / 2);
+        Answer(scene, S2, last);
+
+        scene.Pass(ColdStartWait);
+
+        Assert.Equal(campaigns, Campaigns(scene));
+    }
+
+    [Fact]
+    public void A_voter_with_a_later_log_that_cannot_win_holds_up_the_others_only_once()
+    {
+        var scene = Restarted();
+        Answer(scene, S2, last: 3);
+        scene.Pass(ColdStartWait);
+        Answer(scene, S2, last: 3);
+
+        scene.Pass(ColdStartWait / 2);
+
+        Assert.True(Campaigns(scene));
+    }
+
     [Fact]
     public void A_failover_does_not_wait_for_a_silent_voter()
     {

@@ -14,8 +14,8 @@ namespace AkkaRaft.Core.Identity;
 /// </para>
 /// <para>
 /// Usually nothing suggests a loss. The guard then holds only at a cold start, when no server has had a leader since its own start, and
-/// only for <see cref="ProtocolOptions.ColdStartWait"/>. But if the journal has cut a write off its end, the guard holds until a leader has
-/// brought the log up to date.
+/// only for <see cref="ProtocolOptions.ColdStartWait"/>. That wait begins again when a voter first shows a later log. If the journal has
+/// cut a write off its end, the guard holds until a leader has brought the log up to date.
 /// </para>
 /// <para>
 /// An old copy also has an old list of voters, and may be a majority of those. So a cold start waits for the learners too, and for the
@@ -24,6 +24,9 @@ namespace AkkaRaft.Core.Identity;
 /// </remarks>
 internal sealed class RestartGuard(ServerState state)
 {
+    /// <summary>How many election timeouts the voter with the latest log gets after its own wait.</summary>
+    private const int TimeoutsToWin = 3;
+
     private readonly Dictionary<ServerId, StartAcknowledged> _answers = [];
     private readonly SortedSet<ServerId> _unheardNonVoters = [];
     private TimeSpan? _coldUntil;
@@ -94,6 +97,12 @@ internal sealed class RestartGuard(ServerState state)
         // another write before that of the vote, and on a slow disk each vote would then come too late.
         var first = _answers.GetValueOrDefault(answer.From);
         _answers[answer.From] = first is null ? answer : answer with { CurrentTerm = first.CurrentTerm };
+        if (first is null && state.Now < _coldUntil && !IsAsRecentAs(answer.From, state.Log.LastIndex, state.Log.LastTerm))
+        {
+            // That voter may have started only now, and waits for the silent ones too. It needs time to win after that.
+            _coldUntil = state.Now + state.Options.ColdStartWait + (TimeoutsToWin * state.Options.ElectionTimeoutMax);
+        }
+
         return first is null;
     }
 
