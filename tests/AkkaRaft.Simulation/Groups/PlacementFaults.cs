@@ -198,7 +198,9 @@ internal sealed class PlacementFaults(GroupWorld world)
 
         HealNetwork();
         world.Run(seconds: 2);
-        var hasWitness = world.Nodes.Exists(other => other.IsRunning && other.Peers.WrittenBy(copy.Id) > copy.Written);
+
+        // A machine that has had another disk sends heartbeats to itself, at the address of that former node.
+        var hasWitness = world.Nodes.Exists(other => other != node && other.IsRunning && other.Peers.WrittenBy(copy.Id) > copy.Written);
         if (hasWitness && copy.Map is not null && MayLose(node.Disk))
         {
             Do("return with an old copy", node, () => Restart(node, copy));
@@ -236,7 +238,7 @@ internal sealed class PlacementFaults(GroupWorld world)
     /// <summary>Lets the groups commit without another node, and returns whether the given one may then lose its data.</summary>
     private bool RunWithoutOne(SimulatedNode node)
     {
-        if (!MayLose(node.Disk))
+        if (!MayStopLate(node.Disk))
         {
             return false;
         }
@@ -244,7 +246,7 @@ internal sealed class PlacementFaults(GroupWorld world)
         var version = Map.Version;
         Random.Pick(world.Nodes.FindAll(other => other != node)).Crash(closesConnections: true);
         RunWithLoad(seconds: 1);
-        return node.IsRunning && Map.Version == version && MayLose(node.Disk);
+        return node.IsRunning && Map.Version == version && MayStopLate(node.Disk);
     }
 
     /// <summary>All nodes lose power, and start again, some of them late. The node gets an empty disk if the others stop it.</summary>
@@ -280,6 +282,10 @@ internal sealed class PlacementFaults(GroupWorld world)
     private bool MayLose(NodeDisk disk) => world.Nodes.Count(node => node.Disk.Map is not null) >= PlacementMap.ReplicasPerGroup
         && Map.Numbers.All(group => MayLose(group, disk.Id) || !IsCopy(disk, group));
 
+    /// <summary>A late witness stops an old copy only after a while. A learner on it may have become a voter by then.</summary>
+    private bool MayStopLate(NodeDisk disk) =>
+        MayLose(disk) && Map.Numbers.All(group => Map[group].On(disk.Id) is null || MayLose(group, disk.Id));
+
     private bool IsCopy(NodeDisk disk, int group) => disk.Replicas.Any(pair => pair.Key.Group == group && pair.Value.Journal.Count > 0)
         || world.Ledger.MembersOf(group).Voters.Any(voter => NodeId.In(voter.Value) == disk.Id);
 
@@ -292,8 +298,17 @@ internal sealed class PlacementFaults(GroupWorld world)
         return hasAll && members.All(member => member.Node == node || !IsLost(group, member));
     }
 
-    private bool IsLost(int group, ReplicaId replica) =>
-        _damaged.Contains((group, replica)) || world.Nodes.TrueForAll(node => node.Disk.Id != replica.Node);
+    /// <summary>A replica on a disk that has gone back counts as lost until it has the committed entries again.</summary>
+    private bool IsLost(int group, ReplicaId replica)
+    {
+        if (_damaged.Contains((group, replica)) || world.Nodes.Find(node => node.Disk.Id == replica.Node) is not { Disk: var disk })
+        {
+            return true;
+        }
+
+        return disk.IsCopy && (disk.Replicas.GetValueOrDefault((group, replica.Number)) is not { } data
+            || data.Replay().LastIndex < world.Ledger.CommitIndexOf(group));
+    }
 
     private void DieNextTo(SimulatedNode node, Action<SimulatedNode> spoil)
     {
