@@ -67,7 +67,8 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
 
     public void WaitsForMembers(Term term, IReadOnlyList<ServerId> members, TimeSpan limit) => Info(
         term,
-        "waiting up to {Seconds} s for {Members} before the first election, because a silent member may have later writes",
+        "waiting up to {Seconds} s for {Members} before the first election, because a silent member may have later writes."
+            + " The wait is extended if a voter reports a later log",
         Math.Ceiling(limit.TotalSeconds),
         string.Join(", ", members));
 
