@@ -12,6 +12,11 @@ namespace AkkaRaft.Journal.PostgreSql;
 /// <remarks>
 /// An advisory lock would belong to a session. PgBouncer shares sessions between its clients, and that of a vanished machine stays open for
 /// hours. A claim depends on neither a connection nor a clock, so a restart never waits.
+/// <para>
+/// The claim is checked just before a transaction, so a former process can complete one write after a takeover. The unique key of the
+/// journal then fails the new process's write of that number, and it replays. A former process that writes nothing does not notice the
+/// takeover. In a cluster of one member, it answers queries from its own state until it writes.
+/// </para>
 /// </remarks>
 /// <param name="Server">The persistence id of the journal's records.</param>
 /// <param name="Directory">A random id of the data directory.</param>

@@ -7,6 +7,10 @@ namespace AkkaRaft.Journal.Sqlite;
 /// <remarks>
 /// On Unix, a process loses its locks on a file when it closes any handle to that file, for example after copying it. The next tool that
 /// reads the database may then take itself for the last user, merge the log, and delete it.
+/// <para>
+/// A lock on an open file description would prevent that, but exists only on Linux. Noticing the loss also covers files that an operator
+/// deletes or moves.
+/// </para>
 /// </remarks>
 internal sealed class OpenDatabase : IDisposable
 {

@@ -10,6 +10,10 @@ namespace AkkaRaft.Core.Leader;
 /// Sends entries and heartbeats (Raft paper, section 5.3). A heartbeat checks the entry before nextIndex, so it also detects lost requests,
 /// lost replies and restarted followers.
 /// </summary>
+/// <remarks>
+/// Each entry goes to all followers at once. Serving only a quorum would make commits wait for one chosen follower, and slow down a
+/// failover.
+/// </remarks>
 internal sealed class Replicator(ServerState state, ProgressTracker progress, LogCompactor keeper, SnapshotSender snapshots)
 {
     private bool _isNoticeDue;

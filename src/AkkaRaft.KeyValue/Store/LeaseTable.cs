@@ -18,6 +18,9 @@ internal sealed record StoredLease(long TimeToLive, long ExpiresAt = StoredLease
 /// The leases and their keys. After a grant or renewal, the countdown starts only when the replicated clock next advances, because
 /// that step may include time from before the request. So a lease may expire slightly late, but never early.
 /// </summary>
+/// <remarks>
+/// Leases do not use timers. Those follow the wall clock, and all overdue ones fire after an outage, which a lease must outlast.
+/// </remarks>
 internal sealed class LeaseTable
 {
     /// <summary>The longest lease that etcd grants.</summary>

@@ -4,6 +4,7 @@ namespace AkkaRaft.KeyValue.Store;
 /// A B+ tree of records (<see cref="KeyRecord"/>) that can be captured (copied for reading) in constant time. Nodes change in place, and
 /// are copied on their first change after a capture. A leaf from a snapshot is a <see cref="RecordPage"/> until its first change.
 /// </summary>
+/// <remarks><c>ImmutableSortedDictionary</c> is slower, and allocates on every write.</remarks>
 internal sealed class RecordTree
 {
     // Small enough that copying a node after a capture is cheap, and large enough to keep the tree shallow.

@@ -23,6 +23,9 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
     private bool OwnsSystem { get; init; } = true;
 
     /// <summary>Starts a client. It opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
+    /// <remarks>
+    /// A session would triple the log entries of one command. Without it, the command reports an unknown outcome and does not retry.
+    /// </remarks>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
         Credentials? user = null, Gateway? gateway = null)

@@ -13,6 +13,9 @@ using AkkaRaft.Transport;
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>Runs one node. It starts its server as a user's node does, and adds the program's listeners.</summary>
+/// <remarks>
+/// So its port opens before its journal. A closed port would not help clients, which ask all their contact points anyway.
+/// </remarks>
 internal static class NodeRunner
 {
     /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>

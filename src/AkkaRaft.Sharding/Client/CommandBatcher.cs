@@ -7,6 +7,9 @@ namespace AkkaRaft.Sharding.Client;
 /// about the same for one command as for fifty. But the groups answer at different times, so without this their callers would come back
 /// in ever smaller batches.
 /// </summary>
+/// <remarks>
+/// Holding the outbox while the journal syncs would save no syncs, and would let a slow disk delay the messages of all groups.
+/// </remarks>
 /// <param name="maxDelay">How long after a batch the next one leaves at the latest.</param>
 internal sealed class CommandBatcher(TimeSpan maxDelay)
 {

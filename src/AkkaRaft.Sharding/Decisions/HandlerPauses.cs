@@ -1,6 +1,7 @@
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>The backups for which a node has paused its event handlers. A pause expires, because its requester may die.</summary>
+/// <remarks>A pause in the log would need a write in every sleeping group. The price is the check of <see cref="BackupCut"/>.</remarks>
 internal sealed class HandlerPauses
 {
     /// <summary>How long a pause lasts unless it is extended.</summary>

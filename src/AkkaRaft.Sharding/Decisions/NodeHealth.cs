@@ -4,6 +4,10 @@ using AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>Says whether this node and each of its replicas can do their work. Its heartbeats carry that to the planner.</summary>
+/// <remarks>
+/// Each node judges its own replicas. A sleeping leader hears nothing from its followers, and the planner's timers would start again with
+/// each new leader of the placement group.
+/// </remarks>
 internal sealed class NodeHealth(NodeContext node, ReplicaTable replicas, PlacementStore maps)
 {
     /// <summary>

@@ -10,6 +10,9 @@ namespace AkkaRaft.Sharding.Replicas;
 /// Derives a replica's settings. The default limits suit a single group, so each group gets an equal share of the node's memory instead.
 /// A limit that the user has set holds for each group.
 /// </summary>
+/// <remarks>
+/// Dividing the user's limits too would bound the memory, but errors advise raising them, and that must work for any number of groups.
+/// </remarks>
 internal static class GroupSettings
 {
     // The log reaches back two snapshots, and a small entry takes about half this much with its copy in the journal.

@@ -279,6 +279,9 @@ internal sealed class Contacts : IServerView
     /// <summary>
     /// Reconnects to a balancer whose node keeps having no leader. That node may be cut off from the others, and still answer this client.
     /// </summary>
+    /// <remarks>
+    /// The node does not close the connection itself, because only the client knows whether it needs a leader. A backup does not.
+    /// </remarks>
     public void LeaveLeaderlessNode(RaftStatus status, TimeSpan now)
     {
         var alias = Address.TryParse(status.Address, out var node) ? _routes.AliasOf(node) : null;

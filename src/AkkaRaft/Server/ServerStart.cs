@@ -52,6 +52,8 @@ internal sealed class ServerStart(
     {
         replay.Complete(lastSequenceNr);
         RefuseIfFails(() => setup.Data?.OnReplayed(replay.LastRecord));
+
+        // Only this direction is refused. A server on disk reads a plain snapshot too, so a cluster can move there in a rolling restart.
         if (replay.State.Snapshot is { LinkedBytes: > 0 } && settings.StorageEngine is null)
         {
             server.Refuse(

@@ -4,6 +4,9 @@ namespace AkkaRaft.Testing.Linearizability;
 /// <remarks>
 /// Uses the search of Wing and Gong ("Testing and Verifying Concurrent Objects"), Lowe's memoization ("Testing for Linearizability"), and
 /// the partitioning of Horn and Kroening ("Faster linearizability checking via P-compositionality").
+/// <para>
+/// Porcupine and Knossos need Go or a JVM, and the tests need only .NET.
+/// </para>
 /// </remarks>
 public static class LinearizabilityChecker
 {

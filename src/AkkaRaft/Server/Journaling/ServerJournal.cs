@@ -105,6 +105,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     }
 
     /// <summary>Returns the record that marks the new trim point, or null if there is nothing to trim.</summary>
+    /// <remarks>It is written before any deletion. Otherwise, lost records would look like trimmed ones.</remarks>
     public JournalOwner? BeginTrim(Compact compact)
     {
         var upTo = Extent.TrimmableUpTo(compact.UpTo, compact.OldestBase);

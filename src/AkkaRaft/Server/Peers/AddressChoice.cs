@@ -3,6 +3,9 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Server;
 
 /// <summary>Chooses between the address that discovery found for a server and the one in the log. The newer one wins.</summary>
+/// <remarks>
+/// If the log always won, a cluster whose nodes have all moved could not elect the leader that records the new addresses.
+/// </remarks>
 internal sealed class AddressChoice
 {
     /// <summary>What the log said while each server still answered discovery.</summary>

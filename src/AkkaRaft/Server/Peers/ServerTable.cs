@@ -14,6 +14,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
     private const int MaxServers = 256;
 
     /// <summary>How often a server that answers is asked again, for the addresses that it knows.</summary>
+    /// <remarks>Only these answers show whether a server has moved. A node that Akka.Cluster has removed may still run.</remarks>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);

@@ -8,6 +8,7 @@ using AkkaRaft.Transport;
 namespace AkkaRaft.Server;
 
 /// <summary>A leader's changes of members. It asks each new member for its status before it appends the change.</summary>
+/// <remarks>The leader asks, because the operator's machine may reach an address that the cluster cannot.</remarks>
 internal sealed class MemberChanges(
     IActorContext context, ServerSetup setup, ServerContext server, IPeerDirectory directory, PendingRequests pending)
 {

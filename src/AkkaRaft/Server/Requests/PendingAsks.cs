@@ -12,6 +12,9 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.Server;
 
 /// <summary>Acts as the client for each <see cref="Raft.Request"/>. Every request gets exactly one reply in bounded time.</summary>
+/// <remarks>
+/// It does not use the client's retries: an <c>ActorSelection</c> must get a rejection at once, with the leader's address.
+/// </remarks>
 internal sealed class PendingAsks(
     RaftSettings settings, PayloadCodec payloads, IActorContext context, ITimerScheduler timers, Action<OutgoingReply>? intercept)
 {
