@@ -1,4 +1,4 @@
-# Three akkaraft nodes on one machine. They need certificates in ./tls; see docs/guide/program/containers.md.
+# Three akkaraft nodes on one machine. They need certificates in ./tls; see docs/guide/containers.md.
 # The mounts are folders, because a container does not see a mounted file being replaced.
 # After the first start, form the cluster once:
 #   docker compose exec raft1 akkaraft form --contact raft1:4051 --timeout 60

@@ -1,4 +1,4 @@
-# Three akkaraft nodes. They need the image of deploy/Dockerfile and certificates; see docs/guide/program/containers.md.
+# Three akkaraft nodes. They need the image of deploy/Dockerfile and certificates; see docs/guide/containers.md.
 # After the first start, form the cluster once. A job or an init container would also replace lost data with an empty cluster.
 #   kubectl exec akkaraft-0 -- akkaraft form --contact akkaraft-0.akkaraft:4051 --timeout 60
 apiVersion: v1
@@ -126,7 +126,7 @@ metadata:
   name: akkaraft
 spec:
   serviceName: akkaraft
-  # Changing this number does not change the members. See docs/guide/program/containers.md.
+  # Changing this number does not change the members. See docs/guide/containers.md.
   replicas: 3
   # No pod is ready by itself, so all must start at once.
   podManagementPolicy: Parallel

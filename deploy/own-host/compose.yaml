@@ -1,4 +1,4 @@
-# Three hosts of samples/WebCounter on one machine. They need certificates in ./tls; see docs/guide/host/containers.md.
+# Three hosts of samples/WebCounter on one machine. They need certificates in ./tls; see docs/guide/containers.md.
 # The mounts are folders, because a container does not see a mounted file being replaced.
 # After the first start, form the cluster once:
 #   docker compose exec counter1 akkaraft form --contact counter@counter1:5001 --timeout 60

@@ -1,4 +1,4 @@
-# Three hosts of samples/WebCounter. They need its image and certificates; see docs/guide/host/containers.md.
+# Three hosts of samples/WebCounter. They need its image and certificates; see docs/guide/containers.md.
 # After the first start, form the cluster once. A job or an init container would also replace lost data with an empty cluster.
 #   kubectl exec counter-0 -- akkaraft form --contact counter@counter-0.counter:5001 --timeout 60
 # Gives each pod the name POD.counter.
@@ -98,7 +98,7 @@ metadata:
   name: counter
 spec:
   serviceName: counter
-  # Changing this number does not change the members. See docs/guide/host/containers.md.
+  # Changing this number does not change the members. See docs/guide/containers.md.
   replicas: 3
   # No pod is ready by itself, so all must start at once.
   podManagementPolicy: Parallel

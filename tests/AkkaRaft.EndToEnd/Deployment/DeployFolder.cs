@@ -3,7 +3,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Deployment;
 
-/// <summary>Runs the commands of the guide's pages on containers in a temporary copy of <c>deploy</c>.</summary>
+/// <summary>Runs the commands of the guide's page on containers in a temporary copy of <c>deploy</c>.</summary>
 internal sealed class DeployFolder : IDisposable
 {
     private const string Script = "certificate.sh";
@@ -15,11 +15,12 @@ internal sealed class DeployFolder : IDisposable
         Copy($"deploy/{Script}");
     }
 
-    /// <summary>Returns the lines of the one block of commands under a heading, on the page for "program" or for "host".</summary>
+    /// <summary>Returns the lines of a block of commands under a heading. The first is for "host", and the second for "program".</summary>
     public static string[] CommandsUnder(string reader, string heading)
     {
-        var sections = ReadmeProgram.Read($"docs/guide/{reader}/containers.md").Split("\n## ");
-        return sections.Single(section => section.StartsWith($"{heading}\n")).Split("```")[1].Split('\n');
+        var sections = ReadmeProgram.Read("docs/guide/containers.md").Split("\n## ");
+        var blocks = sections.Single(section => section.StartsWith($"{heading}\n")).Split("```sh\n");
+        return blocks[reader == "host" ? 1 : 2].Split("```")[0].Split('\n');
     }
 
     public string PathOf(string path) => Path.Combine(_root.Path, path);
@@ -34,8 +35,9 @@ internal sealed class DeployFolder : IDisposable
     /// <summary>Creates the certificates of the store and of the counter, for "Docker Compose" or for "Kubernetes".</summary>
     public async Task CreateCertificatesAsync(string platform)
     {
-        await RunScriptLinesAsync("deploy", [.. CommandsUnder("program", "Image and certificates"), .. CommandsUnder("program", platform)]);
-        await RunScriptLinesAsync("deploy/own-host", [.. CommandsUnder("host", "Certificates"), .. CommandsUnder("host", platform)]);
+        const string callers = "Image and certificates";
+        await RunScriptLinesAsync("deploy", [.. CommandsUnder("program", callers), .. CommandsUnder("program", platform)]);
+        await RunScriptLinesAsync("deploy/own-host", [.. CommandsUnder("host", callers), .. CommandsUnder("host", platform)]);
 
         Task RunScriptLinesAsync(string folder, string[] lines) =>
             RunAsync(folder, string.Join('\n', lines.Where(line => line.Contains(Script))));
