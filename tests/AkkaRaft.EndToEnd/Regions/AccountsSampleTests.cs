@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.Regions;
 
-/// <summary>Processes of samples/Accounts, administered with <c>akkaraft groups</c> as docs/guide/region shows it.</summary>
+/// <summary>Processes of samples/Accounts, administered with <c>akkaraft groups</c> as docs/guide/operations shows it.</summary>
 [Trait("Lane", "nightly-applications")]
 public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 {
