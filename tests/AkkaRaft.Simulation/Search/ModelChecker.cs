@@ -151,6 +151,6 @@ internal sealed class ModelChecker(SearchCase searched, CoreMutation mutation = 
 internal sealed record SearchResult(
     SearchCase Case, string Bounds, int States, long Steps, int Recoveries, InvariantBrokenException? Broken, IReadOnlyList<string> Path)
 {
-    /// <summary>The case's row in the guide.</summary>
+    /// <summary>The case's row in docs/internals/testing.md.</summary>
     public string Row => FormattableString.Invariant($"| `{Case.Name}` | {Bounds} | {States:N0} |");
 }

@@ -8,7 +8,7 @@ using HaltReason = AkkaRaft.Core.Engine.HaltReason;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>The cases of the model checker. The guide's page "What is tested" lists their bounds and their numbers of states.</summary>
+/// <summary>The cases of the model checker. docs/internals/testing.md lists their bounds and their numbers of states.</summary>
 internal static class SearchCases
 {
     private const string N1AndN2 = "n1>n2 n2>n1";

@@ -89,9 +89,9 @@ public class SearchTests
 
         // The number changes a little with the core. A large change means that the case is no longer what it was.
         var start = $"| `{name}` | {result.Bounds} |";
-        var row = File.ReadLines(Path.Combine(Checkout.Root, "docs", "guide", "what-is-tested.md"))
+        var row = File.ReadLines(Path.Combine(Checkout.Root, "docs", "internals", "testing.md"))
             .FirstOrDefault(line => line.StartsWith(start, StringComparison.Ordinal));
         var listed = int.Parse(row?[start.Length..].Trim(' ', '|') ?? "0", NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
-        Assert.True(Math.Abs(listed - result.States) <= result.States / 10, $"Update what-is-tested.md:\n{result.Row}");
+        Assert.True(Math.Abs(listed - result.States) <= result.States / 10, $"Update docs/internals/testing.md:\n{result.Row}");
     }
 }
