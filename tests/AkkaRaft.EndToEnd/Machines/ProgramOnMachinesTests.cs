@@ -5,12 +5,12 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Machines;
 
-/// <summary>Nodes with the file from "Run a cluster of akkaraft", on separate machines.</summary>
+/// <summary>Nodes with the file from "Run a cluster" in the guide, on separate machines.</summary>
 [Trait("Lane", "nightly-machines")]
 [Collection(nameof(Site))]
 public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
 {
-    private const string Page = "docs/guide/program/run.md";
+    private const string Page = "docs/guide/program.md";
     private const string First = "--contact node1.example.com:4051";
 
     private static readonly string Program = $"dotnet {CommandLineRun.Program}";
@@ -20,7 +20,7 @@ public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
     public async Task InitializeAsync()
     {
         await _site.CreateAsync("node1", "node2", "node3");
-        await _site.Workstation.RunAsync($"ln -s {Checkout.Root}/deploy\n{Site.BlocksIn("docs/guide/certificates.md", "sh")[0]}");
+        await _site.Workstation.RunAsync($"ln -s {Checkout.Root}/deploy\n{Site.BlocksIn("docs/guide/security.md", "sh")[0]}");
         foreach (var (name, machine) in _site.Nodes)
         {
             await _site.Workstation.RunAsync($"cp tls/trust/* tls/{name}/* {machine.Folder}");

@@ -26,7 +26,7 @@ public sealed partial class ServiceFilesTests
     public void The_node_file_in_the_guide_is_complete()
     {
         using var folder = new TemporaryFolder();
-        var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/program/run.md")).Groups[1].Value);
+        var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/program.md")).Groups[1].Value);
 
         var settings = NodeSettings.Load(NodeConfiguration.Load(file)).Server;
 
