@@ -41,8 +41,8 @@ public sealed partial class RecipesTests
         var source = WithoutIndentation(File.ReadAllText(SourceFile()));
         var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/guide/locks-and-leases.md"));
 
-        // The last sections need an Akka.Cluster. SingletonLeaseTests and LeaseDeploymentTests run those steps.
-        var ofClients = page[..page.IndexOf("### Protect a resource with the token", StringComparison.Ordinal)];
+        // The last section needs an Akka.Cluster. SingletonLeaseTests and LeaseDeploymentTests run its steps.
+        var ofClients = page[..page.IndexOf("## Leases for Akka.Cluster", StringComparison.Ordinal)];
         var recipes = Recipe().Matches(ofClients).Select(match => WithoutIndentation(match.Groups[1].Value)).ToList();
         Assert.Equal(8, recipes.Count);
         Assert.All(recipes, recipe => Assert.Contains(recipe, source));
