@@ -17,7 +17,7 @@ namespace AkkaRaft.EndToEnd.Hosts;
 [Trait("Lane", "nightly-hosts")]
 public sealed class MovedHostsTests : IDisposable
 {
-    private static readonly string KeepRunning = Site.BlocksIn("docs/guide/discovery.md", "hocon")[1];
+    private static readonly string KeepRunning = Site.BlocksIn("docs/guide/akka-cluster.md", "hocon")[1];
 
     private readonly TemporaryFolder _folder = new();
     private readonly TestTls _tls = new TestTls(new TestAuthority("Discovery")).WithClientRole();
