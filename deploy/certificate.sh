@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates, renews and revokes certificates below the current directory. It needs OpenSSL 3. See docs/guide/certificates.md.
+# Creates, renews and revokes certificates below the current directory. It needs OpenSSL 3. See docs/guide/security.md.
 #
 #   certificate.sh node NAME HOSTS    tls/NAME/tls.crt and tls.key, from the members' CA. HOSTS is a list such as DNS:raft1,IP:127.0.0.1
 #   certificate.sh operator NAME      certificates/NAME.crt, .key and .pfx, from the members' CA

@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Access;
 
-/// <summary>Follows the steps of <c>program/secure.md</c> and <c>certificates.md</c> in a shell. Only the ports differ.</summary>
+/// <summary>Follows the steps of <c>docs/guide/security.md</c> in a shell. Only the ports differ.</summary>
 [Trait("Lane", "nightly-etcd")]
 public sealed class SecurityGuideTests : IDisposable
 {
@@ -27,7 +27,7 @@ public sealed class SecurityGuideTests : IDisposable
     [Fact]
     public async Task The_steps_close_the_cluster_of_the_readme_and_keep_its_data()
     {
-        var steps = ReadmeProgram.Read("docs/guide/program/secure.md");
+        var steps = Section("Secure the program");
         _folder.File("closed.conf", BlocksOf(steps, "hocon").Single());
 
         var output = await RunAsync($"""
@@ -46,15 +46,16 @@ public sealed class SecurityGuideTests : IDisposable
     [Fact]
     public async Task Running_nodes_follow_a_renewal_a_revocation_and_a_new_CA()
     {
-        var sections = ReadmeProgram.Read("docs/guide/certificates.md").Split("\n## Renew a certificate\n");
+        var creation = BlocksOf(Section("Certificates"), "sh");
+        var steps = Section("Change certificates");
 
         // The page tells its reader to wait for a line in each node's log after each change.
-        var changes = BlocksOf(sections[1], "sh").Select(block => block.Contains("certificate.sh") ? $"mark\n{block}await_load\n" : block);
+        var changes = BlocksOf(steps, "sh").Select(block => block.Contains("certificate.sh") ? $"mark\n{block}await_load\n" : block);
         var output = await RunAsync($$"""
             loads() { grep -c "Loaded the changed TLS files" $1.log || true; }
             mark() { for each in node1 node2 node3; do loads $each > $each.mark; done; }
             await_load() { for each in node1 node2 node3; do until [ $(loads $each) -gt $(cat $each.mark) ]; do sleep 0.2; done; done; }
-            {{string.Concat(BlocksOf(sections[0], "sh"))}}
+            {{string.Concat(creation)}}
             akkaraft node --config hocon/tls.conf --id node1 --port 4051 > node1.log &
             akkaraft node --config hocon/tls.conf --id node2 --port 4052 > node2.log &
             akkaraft node --config hocon/tls.conf --id node3 --port 4053 > node3.log &
@@ -69,6 +70,9 @@ public sealed class SecurityGuideTests : IDisposable
 
         Assert.EndsWith("\nblue\n", output);
     }
+
+    private static string Section(string heading) => ReadmeProgram.Read("docs/guide/security.md").Split("\n## ")
+        .Single(section => section.StartsWith($"{heading}\n", StringComparison.Ordinal));
 
     private static IEnumerable<string> BlocksOf(string text, string language) =>
         Regex.Matches(text, $"```{language}\n(.*?) *```", RegexOptions.Singleline).Select(block => block.Groups[1].Value);

@@ -49,7 +49,7 @@ internal static partial class ReadmeProgram
 
     public static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryRoot(), path));
 
-    private static string Text => Read("docs/guide/host/setup.md") + Read("docs/guide/without-hosting.md");
+    private static string Text => Read("docs/guide/hosts.md");
 
     public static string RepositoryRoot() => Testing.Checkout.Root;
 

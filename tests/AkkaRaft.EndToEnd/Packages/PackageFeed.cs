@@ -5,12 +5,12 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Packages;
 
 /// <summary>
-/// What a new user has after the commands of host/setup.md: the packages in a folder, the tool and the guide's counter. The samples are
+/// What a new user has after the commands of hosts.md: the packages in a folder, the tool and the guide's counter. The samples are
 /// then built from those packages, as projects of their own.
 /// </summary>
 public sealed class PackageFeed : IAsyncLifetime, IDisposable
 {
-    internal const string SetupPage = "docs/guide/host/setup.md";
+    internal const string SetupPage = "docs/guide/hosts.md";
     internal const string UserHost = "UserHost";
 
     private static readonly string[] Samples = ["Bank", "LeaseMajority", UserHost];
@@ -40,14 +40,14 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     /// <summary>The assembly of a sample, or of the counter.</summary>
     internal string Sample(string name) => Path.Combine(User.Home, name, "bin", "Debug", "net10.0", $"{name}.dll");
 
-    /// <summary>A command from the text of host/setup.md.</summary>
+    /// <summary>A command from the text of hosts.md.</summary>
     internal string Printed(string command)
     {
         Assert.Contains($"`{command}`", ReadmeProgram.Read(SetupPage));
         return WithFreePorts(command);
     }
 
-    /// <summary>Follows host/setup.md, and builds the samples.</summary>
+    /// <summary>Follows hosts.md, and builds the samples.</summary>
     public async Task InitializeAsync()
     {
         await User.CloneAsync();

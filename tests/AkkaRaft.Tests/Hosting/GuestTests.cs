@@ -53,7 +53,7 @@ public sealed partial class GuestTests : IDisposable
             .Order(StringComparer.Ordinal)
             .ToList();
 
-        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guide/your-actor-system.md"));
+        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guide/hosts.md"));
         var logged = Assert.Single(node.Printed, line => line.Contains(Changes));
         Assert.Equal(changed, Row().Matches(guide).Select(row => row.Groups[1].Value).Order(StringComparer.Ordinal));
         Assert.Equal(changed, LoggedKey().Matches(logged).Select(key => key.Groups[1].Value).Order(StringComparer.Ordinal));
