@@ -9,12 +9,13 @@ namespace AkkaRaft.EndToEnd.Machines;
 [Collection(nameof(Site))]
 public sealed class ThreeMachinesTests
 {
-    private const string Page = "docs/guide/tutorial/6-three-machines.md";
+    private const string Page = "docs/guide/tutorial/3-three-machines.md";
 
     [Fact]
     public async Task The_steps_give_a_cluster_that_one_forwarded_port_is_enough_for()
     {
-        if (Site.BlocksIn(Page, "sh") is not [var sign, var configure, var copy, var run, var form, var add, var status, var list])
+        if (Site.BlocksIn(Page, "sh")
+            is not [var sign, var configure, var copy, var run, var form, var add, var status, var list, var permissions])
         {
             throw new InvalidOperationException($"{Page} has other steps than this test.");
         }
@@ -26,10 +27,10 @@ public sealed class ThreeMachinesTests
         await user.RunAsync(user.Clone, Tutorial.CommandsIn(1)[0]);
         var homes = Path.GetDirectoryName(site.Workstation.Folder);
         var scp = $$"""scp() { cp "$1" "$2" "$3" "$4" "$5" "{{homes}}/${6%.example.com:}"; }""";
-        await user.RunAsync(user.Home, Tutorial.CommandsIn(1)[1]);
+        await user.RunAsync(user.Clone, Tutorial.CommandsIn(1)[1]);
         var shop = Path.Combine(user.Home, "Shop");
         await Tutorial.WriteCodeAsync(shop);
-        await user.RunAsync(shop, string.Join('\n', scp, Tutorial.CommandsIn(5)[0], sign, configure, copy));
+        await user.RunAsync(shop, string.Join('\n', scp, sign, configure, copy));
 
         await AssertMistakesAreNamedAsync(site, run.TrimEnd());
         var hosts = site.Nodes.ToDictionary(node => node.Key, node => site.Start(node.Value, run.TrimEnd()[..^1] + node.Key));
@@ -48,6 +49,7 @@ public sealed class ThreeMachinesTests
         var table = await site.Workstation.RunAsync(shell + status);
         var followers = Regex.Matches(table, @"(\w)\.example\.com:5001 +\S follower").Select(row => row.Groups[1].Value).ToList();
         Assert.True(followers.Count == 2, table);
+        await Tutorial.CheckAsync(permissions, script => site.Workstation.RunAsync(shell + script));
 
         await site.LeaveOnlyTunnelAsync(site.Nodes[followers[0]], 5001);
         var members = await site.Workstation.RunAsync(shell + list);

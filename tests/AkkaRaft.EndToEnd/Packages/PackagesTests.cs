@@ -65,8 +65,8 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     public async Task The_template_and_the_tutorial_work_as_printed()
     {
         var create = Tutorial.CommandsIn(1)[1];
-        Assert.Equal(create, NewUser.CommandsIn("src/AkkaRaft.Templates/README.md")[0]);
-        var output = await feed.User.RunAsync(feed.User.Home, create);
+        Assert.Contains(NewUser.CommandsIn("src/AkkaRaft.Templates/README.md")[0], create);
+        var output = await feed.User.RunAsync(feed.User.Clone, create);
         Assert.Matches("Passed!.* Passed: +21,", output);
         Assert.DoesNotMatch("warning (CS|RAFT|xUnit)", output);
 

@@ -4,23 +4,41 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Packages;
 
-/// <summary>Follows the first five pages of the tutorial in a new project. <see cref="ThreeMachinesTests"/> follows the sixth.</summary>
+/// <summary>Follows the first two pages of the tutorial in a new project. <see cref="ThreeMachinesTests"/> follows the third.</summary>
 internal sealed class Tutorial(NewUser user, string shop, Func<string, string> withFreePorts)
 {
     public static string[] CommandsIn(int page) => NewUser.CommandsIn(PathOf(page));
 
-    /// <summary>Makes the changes of pages 2 to 4.</summary>
+    /// <summary>Makes the changes of page 2.</summary>
     public static async Task WriteCodeAsync(string shop)
     {
-        await SaveAsync(2, "Shop/Counter.cs");
-        await SaveAsync(3, "Shop/Orders.cs");
-        await SaveAsync(4, "Shop.Specs/OrderSpec.cs");
+        await SaveAsync(0, "Shop/Counter.cs");
+        await SaveAsync(1, "Shop/Orders.cs");
+        await SaveAsync(2, "Shop.Specs/OrderSpec.cs");
         var program = Path.Combine(shop, "Shop", "Program.cs");
-        var route = Printed(3, """app.MapPut("/orders/{order}", Orders.SellAsync);""");
+        var route = Printed(2, """app.MapPut("/orders/{order}", Orders.SellAsync);""");
         await File.WriteAllTextAsync(program, (await File.ReadAllTextAsync(program)).Replace("app.Run();", $"{route}\napp.Run();"));
 
-        Task SaveAsync(int page, string file) =>
-            File.WriteAllTextAsync(Path.Combine(shop, Printed(page, file)), Site.BlocksIn(PathOf(page), "csharp").Single());
+        Task SaveAsync(int block, string file) =>
+            File.WriteAllTextAsync(Path.Combine(shop, Printed(2, file)), Site.BlocksIn(PathOf(2), "csharp")[block]);
+    }
+
+    /// <summary>Each command must print what its comment says. A line without a comment sets variables for the later ones.</summary>
+    public static async Task CheckAsync(string commands, Func<string, Task<string>> run)
+    {
+        var variables = "";
+        foreach (var line in commands.Replace("curl ", "curl --silent ").TrimEnd().Split('\n'))
+        {
+            if (line.Split(" # ") is not [var command, var expected])
+            {
+                variables += $"{line}\n";
+                continue;
+            }
+
+            var output = await run($"{variables}{command} 2>&1 || true");
+            var matches = command.StartsWith("curl ") ? output.Trim('"') == expected : output.Contains(expected);
+            Assert.True(matches, $"{line}\nhas printed:\n{output}");
+        }
     }
 
     public async Task FollowAsync()
@@ -30,13 +48,10 @@ internal sealed class Tutorial(NewUser user, string shop, Func<string, string> w
 
         await WriteCodeAsync(shop);
         Assert.DoesNotMatch("warning (CS|RAFT|xUnit)", await user.RunAsync(shop, CommandsIn(2)[0]));
-        await CheckClusterAsync(node => start + node, CommandsIn(3)[0]);
+        await CheckClusterAsync(node => start + node, CommandsIn(2)[1]);
 
         await AssertTheSpecFindsTheBugAsync();
-        await CheckAsync(CommandsIn(4)[0]);
-
-        await user.RunAsync(shop, CommandsIn(5)[0]);
-        await CheckClusterAsync(node => CommandsIn(5)[1].Replace("node=a", $"node={node}"), CommandsIn(5)[2]);
+        await CheckAsync(CommandsIn(2)[2]);
     }
 
     private static string PathOf(int page) => Directory.GetFiles(Path.Combine(Checkout.Root, "docs/guide/tutorial"), $"{page}-*").Single();
@@ -51,7 +66,7 @@ internal sealed class Tutorial(NewUser user, string shop, Func<string, string> w
     {
         var file = Path.Combine(shop, "Shop", "Counter.cs");
         var correct = await File.ReadAllLinesAsync(file);
-        await File.WriteAllLinesAsync(file, correct.Where(line => !line.Contains(Printed(4, "Orders.Contains"))));
+        await File.WriteAllLinesAsync(file, correct.Where(line => !line.Contains(Printed(2, "Orders.Contains"))));
 
         Assert.Contains("Failed OrderSpec.An_order_that_is_repeated", await user.RunAsync(shop, "! dotnet test"));
 
@@ -77,21 +92,5 @@ internal sealed class Tutorial(NewUser user, string shop, Func<string, string> w
         }
     }
 
-    /// <summary>Each command must print what its comment says. A line without a comment sets variables for the later ones.</summary>
-    private async Task CheckAsync(string commands)
-    {
-        var variables = "";
-        foreach (var line in withFreePorts(commands).Replace("curl ", "curl --silent ").TrimEnd().Split('\n'))
-        {
-            if (line.Split(" # ") is not [var command, var expected])
-            {
-                variables += $"{line}\n";
-                continue;
-            }
-
-            var output = await user.RunAsync(shop, $"{variables}{command} || true");
-            var matches = command.StartsWith("curl ") ? output.Trim('"') == expected : output.Contains(expected);
-            Assert.True(matches, $"{line}\nhas printed:\n{output}");
-        }
-    }
+    private Task CheckAsync(string commands) => CheckAsync(withFreePorts(commands), script => user.RunAsync(shop, script));
 }
