@@ -25,7 +25,11 @@ public sealed partial class FailingSeedTests
         Assert.Equal(diagram, Diagram().Match(replayed).Value);
 
         var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guide/testing.md"));
-        Assert.Equal(diagram, Diagram().Match(guide.ReplaceLineEndings("\n")).Value);
+
+        // The guide shows only some lines of the diagram, in their order.
+        var shown = Diagram().Match(guide.ReplaceLineEndings("\n")).Value.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.NotEmpty(shown);
+        Assert.Equal(shown, diagram.Split('\n').Intersect(shown));
         Assert.Contains(Replay().Match(explored).Value, guide);
     }
 

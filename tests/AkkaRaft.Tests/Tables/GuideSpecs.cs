@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Tables;
 
-/// <summary>Runs the examples of <c>docs/guide/tables.md</c>.</summary>
+/// <summary>Runs the example of <c>docs/guide/tables.md</c>.</summary>
 public sealed class HallSpec() : RaftTestKit(stateMachine: () => new Hall())
 {
     [Fact]
