@@ -8,8 +8,8 @@ using AkkaRaft.Messages;
 namespace AkkaRaft.Server;
 
 /// <summary>
-/// The books of the server's journal: which writes are pending, and which records a snapshot has made needless. The actor does the writing
-/// and deleting itself, through Akka.Persistence.
+/// The books of the server's journal: which writes are pending, and which records a snapshot has made needless.
+/// <see cref="JournalWriter"/> does the writing and deleting.
 /// </summary>
 internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, DataDirectory? data)
 {

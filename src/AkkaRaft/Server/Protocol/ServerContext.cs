@@ -10,7 +10,7 @@ namespace AkkaRaft.Server;
 
 /// <summary>
 /// What the parts of a server share: a view of the protocol's state, the clock, the timers, the logger and the line to the supervisor. The
-/// parts only read the protocol. To change it, they return an input to the actor.
+/// parts only read the protocol. To change it, they give the actor an input.
 /// </summary>
 internal sealed class ServerContext(IActorContext context, ServerId id, ITimerScheduler timers)
 {
