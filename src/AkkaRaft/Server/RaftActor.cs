@@ -80,6 +80,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
 
     /// <summary>
     /// A pre-candidate has this behavior too. It asks whether it could win, without raising its term (dissertation, section 9.6).
+    /// Both reject writes instead of holding them. They may be cut off, and a rejection lets the client try another server at once.
     /// </summary>
     private void Candidate()
     {

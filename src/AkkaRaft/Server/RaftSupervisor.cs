@@ -12,8 +12,8 @@ using AkkaRaft.Transport;
 namespace AkkaRaft.Server;
 
 /// <summary>
-/// The entry point for clients. If the server fails, this actor backs off and then recreates it from its journal, without an Akka restart.
-/// While the server is down, this actor rejects requests. That is safe because none of them has entered a log.
+/// The entry point for clients, which runs the server's life cycle. If the server fails, this actor backs off and then recreates it from
+/// its journal, without an Akka restart. <see cref="ServerStandIn"/> answers meanwhile.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -30,11 +30,10 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private readonly StateMachineFactory _stateMachines;
     private readonly RaftServerLogger _logger;
     private readonly LeadershipFeed _leadership;
-    private readonly PendingAsks _asks;
-    private readonly BareMessages _bareMessages;
+    private readonly AskService _asks;
+    private readonly ServerStandIn _standIn;
     private readonly ServerAvailability _availability = new();
-    private readonly List<IActorRef> _awaitingStart = [];
-    private readonly List<IActorRef> _awaitingRefusal = [];
+    private readonly StartOutcome _outcome = new();
     private readonly CancellationTokenSource _repairing = new();
     private readonly RaftSettings _settings;
 
@@ -49,16 +48,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     /// </summary>
     private bool _expectsDamage = true;
 
-    /// <summary>
-    /// How the start has ended: <see cref="ServerStarted"/> or <see cref="ServerRefused"/>. Null until the first start has ended.
-    /// </summary>
-    private object? _startOutcome;
-
     /// <summary>What the current server has reported as the reason for its end.</summary>
     private ServerFailed? _failure;
-
-    /// <summary>The status that this actor reports in place of a server that cannot answer.</summary>
-    private RaftStatus _down;
     private TimeSpan _startedAt;
     private TimeSpan _backoff;
 
@@ -71,10 +62,10 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _repair = setup.Repair;
         _logger = new RaftServerLogger(BoundedLog.For(Context), settings, setup.RoutineLogLevel);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers, setup.Hooks.InterceptReply);
-        _bareMessages = new BareMessages(settings.ServerId, _logger);
-        _down = StatusWhileDown(HealthProbes.Starting);
-        setup.Hooks.Status?.Supervisor = () => _down;
+        var asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers, setup.Hooks.InterceptReply);
+        _asks = new AskService(asks, new BareMessages(settings.ServerId, _logger));
+        _standIn = new ServerStandIn(Context, settings, _availability);
+        setup.Hooks.Status?.Supervisor = () => _standIn.Status;
         if (settings.KeepBackgroundGcAlive)
         {
             BackgroundGcKeeper.Start();
@@ -147,12 +138,12 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         {
             case ServerStarted:
                 _expectsDamage = false;
-                Announce(message);
+                _outcome.Announce(message);
                 Become(next => Running(server, next));
                 break;
             case ServerRefused { Cause: DataDamagedException damage } when _repair is not null && _expectsDamage:
                 Context.Stop(server);
-                SetDown(DataRepair.WaitReason(damage));
+                _standIn.SetDown(DataRepair.WaitReason(damage));
                 Become(next => Closing(damage, next));
                 break;
             case StopGracefully:
@@ -160,11 +151,11 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 break;
             case GetHealth:
                 // The server's silence would look like a hang.
-                Sender.Tell(new StatusAnswer(0, _down));
+                _standIn.AnswerStatus(requestId: 0, Sender);
                 break;
-            case GetStatus request when _down.DownReason != HealthProbes.Starting:
+            case GetStatus request when _standIn.Status.DownReason != HealthProbes.Starting:
                 // After a failure, the replay waits for as long as the disk does. Operators need the cause meanwhile.
-                Sender.Tell(new StatusAnswer(request.Id, _down));
+                _standIn.AnswerStatus(request.Id, Sender);
                 break;
             default:
                 WithServer(server, message);
@@ -214,8 +205,9 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 // A new process would wait for the same disk.
                 break;
             case StopOverdue:
-                SetDown($"it has failed and does not stop: {_failure?.Why}. Check its disk, take a stack dump, and restart the process");
-                CallForRestart();
+                _standIn.SetDown(
+                    $"it has failed and does not stop: {_failure?.Why}. Check its disk, take a stack dump, and restart the process");
+                _standIn.CallForRestart();
                 break;
             default:
                 WithoutServer(message);
@@ -287,7 +279,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             case Repaired:
-                _down = StatusWhileDown(HealthProbes.Starting);
+                _standIn.SetBrieflyDown(HealthProbes.Starting);
                 BecomeStarting();
                 break;
             case RepairFailed failed:
@@ -323,17 +315,17 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 Context.Stop(Self);
                 break;
             case ServerStarted:
-                Announce(message);
+                _outcome.Announce(message);
                 break;
             case ServerRefused:
-                Announce(message);
+                _outcome.Announce(message);
                 Context.Stop(Self);
                 break;
             case GetHealth when hasStarted:
                 server.Forward(new GetStatus());
                 break;
             case GetHealth:
-                Sender.Tell(new StatusAnswer(0, _down));
+                _standIn.AnswerStatus(requestId: 0, Sender);
                 break;
             case StopGracefully:
                 break;
@@ -373,14 +365,14 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             case ClientMessage requests:
-                Reject(requests);
+                _standIn.Reject(requests, Sender);
                 break;
             case ServerRequest request:
                 ReconnectIfUnheard(request);
-                Sender.Tell(new StatusAnswer(request.Id, _down));
+                _standIn.AnswerStatus(request.Id, Sender);
                 break;
             case GetHealth:
-                Sender.Tell(new StatusAnswer(0, _down));
+                _standIn.AnswerStatus(requestId: 0, Sender);
                 break;
             case ServerRefused refused:
                 BecomeRefused(refused.Cause);
@@ -398,38 +390,15 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            // From actors that ask without a client.
-            case Raft.Request request:
-                _asks.OnRequest(request);
-                break;
-            case AskMessage request:
-                _asks.OnRequest(request);
-                break;
-            case Answers answers:
-                _asks.OnAnswers(answers);
-                break;
-            case StatusAnswer answer:
-                _asks.OnStatus(answer);
-                break;
-            case ActorIdentity answer:
-                _asks.Backlog.OnProbeAnswered(answer);
-                break;
-            case CheckAsks:
-                _asks.OnCheck();
-                break;
-
             // From clients and the host.
             case ListStateMachines:
                 Sender.Tell(_setup.StateMachines);
                 break;
-            case AwaitStarted when _startOutcome is null:
-                _awaitingStart.Add(Sender);
+            case AwaitStarted:
+                _outcome.AwaitStart(Sender);
                 break;
-            case AwaitRefusal when _startOutcome is not ServerRefused:
-                _awaitingRefusal.Add(Sender);
-                break;
-            case AwaitStarted or AwaitRefusal:
-                Sender.Tell(_startOutcome);
+            case AwaitRefusal:
+                _outcome.AwaitRefusal(Sender);
                 break;
             case GetLeadershipFeed:
                 Sender.Tell(_leadership);
@@ -446,11 +415,14 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             case ReviewMembers or BackupEnded or HandlerFailed:
                 // There is no server that could use them, and each of them is sent again.
                 break;
-            case var bare when BareMessages.IsBare(bare):
-                _bareMessages.Reject(bare, Sender);
-                break;
+
+            // From actors that ask without a client.
             default:
-                Unhandled(message);
+                if (!_asks.TryServe(message, Sender))
+                {
+                    Unhandled(message);
+                }
+
                 break;
         }
     }
@@ -472,7 +444,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private void BecomeFailing(ServerFailed failure)
     {
         _failure = failure;
-        _down = StatusWhileDown(WhyRestarting());
+        _standIn.SetBrieflyDown(WhyRestarting());
         Timers.StartPeriodicTimer(nameof(StopOverdue), new StopOverdue(), _settings.Protocol.HangTimeout);
         Become(Failing);
     }
@@ -485,13 +457,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         if (isRepeated)
         {
             _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, max.Ticks));
-            SetDown(why);
+            _standIn.SetDown(why);
         }
         else
         {
             // Clients wait through a single restart, which is quicker than moving to another server.
             _backoff = _settings.RestartBackoffMin;
-            _down = StatusWhileDown(why);
+            _standIn.SetBrieflyDown(why);
         }
 
         _logger.RestartsIn(_backoff, _failure?.Why ?? "it stopped");
@@ -502,7 +474,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private void BecomeWaitingForDisk(DiskMeasured full)
     {
         var details = string.Join("; ", full.Problems.Select(problem => problem.Description).Prepend(full.Details));
-        SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {details}");
+        _standIn.SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {details}");
         Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
         Become(WaitingForDisk);
     }
@@ -513,7 +485,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         var system = Context.System;
         var cancellation = _repairing.Token;
         _repair = null;
-        SetDown(DataRepair.WaitReason(damage));
+        _standIn.SetDown(DataRepair.WaitReason(damage));
         Task.Run(() => repair.RunAsync(system, damage, cancellation))
             .PipeTo(Self, success: () => new Repaired(), failure: cause => new RepairFailed(cause));
         Become(Repairing);
@@ -521,20 +493,18 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private void BecomeRefused(Exception cause)
     {
-        SetDown(cause is DataDamagedException ? $"{cause.Message} {DataDamagedException.Advice}" : cause.Message);
+        _standIn.SetDown(cause is DataDamagedException ? $"{cause.Message} {DataDamagedException.Advice}" : cause.Message);
 
         // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
-        if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _startOutcome is ServerStarted))
+        if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _outcome.HasStarted))
         {
-            CallForRestart();
+            _standIn.CallForRestart();
         }
 
         _repairing.Cancel();
         _logger.Refused(cause);
-        Announce(new ServerRefused(cause));
-        _awaitingRefusal.ForEach(waiting => waiting.Tell(_startOutcome));
-        _awaitingRefusal.Clear();
-        _setup.WhenRefused?.Invoke(_down, cause);
+        _outcome.AnnounceRefusal(new ServerRefused(cause));
+        _setup.WhenRefused?.Invoke(_standIn.Status, cause);
         Become(Refused);
     }
 
@@ -549,61 +519,12 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         Become(message => Stopping(server, hasStarted, message));
     }
 
-    // Answers.
-
-    private void Announce(object startOutcome)
-    {
-        _startOutcome = startOutcome;
-        _awaitingStart.ForEach(waiting => waiting.Tell(startOutcome));
-        _awaitingStart.Clear();
-    }
-
-    /// <summary>Records why the server is down, and sends away the clients that read the state directly.</summary>
-    private void SetDown(string why)
-    {
-        _down = StatusWhileDown(why);
-        _availability.Refuse($"{_settings.ServerId} is down: {why}");
-    }
-
-    /// <summary>Makes the liveness check fail.</summary>
-    private void CallForRestart()
-    {
-        var problem = new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.DownReason}");
-        _down = _down with { Problems = [problem] };
-    }
-
     private string WhyRestarting() => _failure switch
     {
         null => "it failed and will be restarted from its journal",
         { OfJournal: true } => $"it failed and will be restarted from its journal: {_failure.Why}. Check its disk or database",
         _ => $"it failed and will be restarted from its journal: {_failure.Why}",
     };
-
-    private RaftStatus StatusWhileDown(string why) => new()
-    {
-        ClusterId = _settings.ClusterId,
-        Server = _settings.ServerId,
-        Address = $"{((ExtendedActorSystem)Context.System).Provider.DefaultAddress}",
-        Members = _settings.Members,
-        DownReason = why,
-    };
-
-    private void Reject(ClientMessage message)
-    {
-        var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _down.DownReason };
-        var replies = new ReplyBatcher(_settings, Self);
-        foreach (var request in message.Requests)
-        {
-            replies.Add(new PendingRequest(request, Sender), new FailureAnswer(request.Id, failure, null, []));
-        }
-
-        if (message.Overdue.Count > 0)
-        {
-            replies.AddLost(Sender, message.Overdue);
-        }
-
-        replies.Flush();
-    }
 
     /// <summary>
     /// Replaces the connection to a client that reports that it gets no replies. This is not done during the replay, when the server
@@ -625,10 +546,6 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private sealed record RepairFailed(Exception Cause) : IDeadLetterSuppression;
 }
-
-internal sealed record AwaitStarted;
-
-internal sealed record AwaitRefusal : IDeadLetterSuppression;
 
 internal sealed record GetLeadershipFeed;
 
