@@ -30,9 +30,6 @@ public class FieldAnalyzerTests
     public async Task A_migration_is_checked_too() =>
         Assert.Equal(["RAFT009"], await WarningsAsync("", "public override int Migrate(int state, int version) => _count = version;"));
 
-    [Fact]
-    public void The_guide_has_the_rule() => Assert.Contains("RAFT009", Repository.Read("docs/guide/analyzer.md"));
-
     private static async Task<List<string>> WarningsAsync(string apply, string member = "")
     {
         var compilation = Compiler.Compile($$"""

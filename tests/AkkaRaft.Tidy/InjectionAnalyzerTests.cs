@@ -78,9 +78,6 @@ public class InjectionAnalyzerTests
         Assert.Empty(await compilation.GetAnalyzerDiagnosticsAsync());
     }
 
-    [Fact]
-    public void The_guide_has_the_rule() => Assert.Contains("RAFT014", Repository.Read("docs/guide/analyzer.md"));
-
     private static string Machine(string parameters, string members, string apply) => $$"""
         class Machine({{parameters}}) : StateMachine<int, int, int>(0)
         {

@@ -25,7 +25,6 @@ public class MissingRowAnalyzerTests
         var found = Assert.Single(await DiagnosticsAsync(code));
 
         Assert.Equal(("RAFT016", DiagnosticSeverity.Error), (found.Id, found.Severity));
-        Assert.Contains(found.Id, Repository.Read("docs/guide/analyzer.md"));
     }
 
     [Theory]

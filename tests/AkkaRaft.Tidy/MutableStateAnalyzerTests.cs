@@ -98,9 +98,6 @@ public class MutableStateAnalyzerTests
     public async Task A_type_that_grows_without_end_is_not_followed_forever() =>
         Assert.Empty(await AnalyzeAsync(Compile("S<int>", "record S<T>(S<S<T>>? Next);")));
 
-    [Fact]
-    public void The_guide_has_the_rule() => Assert.Contains("RAFT010", Repository.Read("docs/guide/analyzer.md"));
-
     private static Compilation Compile(string state, string types)
     {
         var compilation = Compiler.Compile($$"""

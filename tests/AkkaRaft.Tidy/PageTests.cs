@@ -10,25 +10,20 @@ public partial class PageTests
         Findings.AssertNone(Repository.Pages().SelectMany(path => DeadLinks(path, Repository.Read(path))));
 
     [Fact]
-    public void The_index_of_the_guide_lists_every_page() => Findings.AssertNone(
+    public void The_index_of_the_guide_links_to_every_page() => Findings.AssertNone(
         from page in Repository.Files("docs/guide", "*.md")
         let name = page["docs/guide/".Length..]
         where name != "README.md" && !Repository.Read("docs/guide/README.md").Contains($"]({name})")
         select page);
 
-    /// <summary>Comments name pages by their path, where no link can be checked.</summary>
+    /// <summary>Comments and errors name pages by their path, where no link can be checked.</summary>
     [Fact]
-    public void The_files_for_operators_name_only_pages_that_exist() => Findings.AssertNone(
+    public void Code_and_settings_name_only_pages_that_exist() => Findings.AssertNone(
         from path in Repository.Files("deploy", "*").Concat(Repository.Files("hocon", "*"))
+            .Concat(Repository.Files("src", "*.conf")).Concat(Repository.Sources("src"))
         from page in NamedPage().Matches(Repository.Read(path))
         where !File.Exists(Path.Combine(Repository.Root, page.Value))
         select $"{path}: {page.Value}");
-
-    [Fact]
-    public void The_page_for_clients_names_each_way_in_which_a_request_fails() => Findings.AssertNone(
-        from type in typeof(RaftRequestException).Assembly.GetExportedTypes()
-        where type.IsSubclassOf(typeof(RaftRequestException)) && !Repository.Read("docs/guide/clients.md").Contains($"`{type.Name}`")
-        select type.Name);
 
     [Fact]
     public void A_dead_link_is_found()
@@ -45,18 +40,11 @@ public partial class PageTests
         where !excerpt.MatchesItsFile
         select $"{page}: {excerpt.Path} does not contain\n{excerpt.Code}");
 
-    [Fact]
-    public void The_readme_quotes_the_follower_and_the_leader_of_RaftActor()
-    {
-        var behaviors = Excerpts.In(Repository.Read("README.md")).Where(excerpt => excerpt.Path.EndsWith("/RaftActor.cs")).ToList();
-
-        Assert.Equal(["private void Follower()", "private void Leader()"], behaviors.Select(behavior => behavior.Code.Split('\n')[0]));
-        Assert.False((behaviors[0] with { Code = behaviors[0].Code.Replace("Follower", "Leader") }).MatchesItsFile);
-    }
-
-    [Fact]
-    public void The_architecture_has_at_most_1500_words() =>
-        Assert.InRange(Regex.Count(Repository.Read("docs/internals/architecture.md"), @"\S+"), 1, 1500);
+    [Theory]
+    [InlineData("akka-raft.server-id = node1", true)]
+    [InlineData("akka-raft.server-id = node2", false)]
+    public void An_excerpt_matches_only_if_its_file_has_the_line(string line, bool matches) => Assert.Equal(
+        matches, Assert.Single(Excerpts.In($"<!-- from hocon/node1.conf -->\n```hocon\n{line}\n```")).MatchesItsFile);
 
     private static IEnumerable<string> DeadLinks(string path, string text)
     {

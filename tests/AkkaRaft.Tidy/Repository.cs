@@ -10,7 +10,8 @@ internal static class Repository
     public static IEnumerable<string> Sources(string folder) => Files(folder, "*.cs");
 
     /// <summary>The pages: README and docs.</summary>
-    public static IEnumerable<string> Pages() => Files("docs", "*.md").Concat(["README.md", "CONTRIBUTING.md", "SECURITY.md"]);
+    public static IEnumerable<string> Pages() =>
+        Files("docs", "*.md").Concat(Files("samples", "*.md")).Concat(["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]);
 
     /// <summary>The text of a file.</summary>
     public static string Read(string path) => File.ReadAllText(Path.Combine(Root, path));

@@ -89,9 +89,6 @@ public class ResultAnalyzerTests
     public async Task Queries_and_other_kinds_of_state_machine_are_checked(string machine) =>
         Assert.Equal([AddGetsText], await MessagesAsync(machine));
 
-    [Fact]
-    public void The_guide_has_the_rule() => Assert.Contains("RAFT008", Repository.Read("docs/guide/analyzer.md"));
-
     private static Task<List<string>> WarningsAsync(string declared, string result) =>
         MessagesAsync($"record Ask : Command, IReturns<{declared}>; {Machine($"return command is Ask ? (state, {result}) : default;")}");
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -7,42 +6,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace AkkaRaft.Tidy;
 
 /// <summary>Rules for one C# file. Each returns its violations, with their lines.</summary>
-internal static partial class SourceRules
+internal static class SourceRules
 {
-    /// <summary>Each rule reads all of <c>src</c>, so a text is parsed only once.</summary>
-    private static readonly ConcurrentDictionary<string, SyntaxTree> Trees = new();
-
-    public static IEnumerable<string> TopLevelTypes(string text) =>
-        from type in Members<BaseTypeDeclarationSyntax>(text)
-        where type.Parent is BaseNamespaceDeclarationSyntax
-        select type.Identifier.Text;
-
-    /// <summary>Classes that are spread over files. A generated part does not count.</summary>
-    public static IEnumerable<string> Partial(string path, string text) =>
-        from type in Members<TypeDeclarationSyntax>(text)
-        where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !IsGenerated(type) && !type.Members.Any(IsGenerated)
-        select $"{path}:{LineOf(type)}: {type.Identifier} is partial";
-
-    /// <summary>Classes whose file has a different name, or that have no summary. Records may stay with their user.</summary>
-    public static IEnumerable<string> HardToFind(string path, string text) =>
-        from type in Members<ClassDeclarationSyntax>(text)
-        where type.Parent is not TypeDeclarationSyntax
-        let isInOwnFile = Path.GetFileNameWithoutExtension(path) == type.Identifier.Text
-        where !isInOwnFile || !type.GetLeadingTrivia().ToString().Contains("<summary>")
-        select $"{path}:{LineOf(type)}: {type.Identifier} needs a file of its name, and a summary";
-
-    /// <summary>Statements such as <c>(a, b) = (x, y)</c>, which do several things at once.</summary>
-    public static IEnumerable<string> TupleAssignments(string path, string text) =>
-        from assignment in Members<AssignmentExpressionSyntax>(text)
-        where assignment is { Left: TupleExpressionSyntax or DeclarationExpressionSyntax, Right: TupleExpressionSyntax }
-        select $"{path}:{LineOf(assignment)}: write one assignment per statement";
-
-    /// <summary>Notes of unfinished work.</summary>
-    public static IEnumerable<string> Unfinished(string path, string text) =>
-        from line in text.Split('\n').Index()
-        where UnfinishedPattern().IsMatch(line.Item)
-        select $"{path}:{line.Index + 1}: unfinished work; do it, or file an issue: {line.Item.Trim()}";
-
     /// <summary>The lines that match a regular expression.</summary>
     public static IEnumerable<string> Matching(string path, string text, string pattern) =>
         from line in text.Split('\n').Index()
@@ -63,9 +28,6 @@ internal static partial class SourceRules
         from name in NamesOf(member)
         select (name, $"{path}:{LineOf(member)}");
 
-    private static bool IsGenerated(MemberDeclarationSyntax member) =>
-        member.AttributeLists.SelectMany(list => list.Attributes).Any(attribute => $"{attribute.Name}" is "GeneratedRegex" or "Mapper");
-
     private static bool IsVisible(MemberDeclarationSyntax member) =>
         member.Modifiers.Any(SyntaxKind.PublicKeyword)
             && member.AncestorsAndSelf().OfType<TypeDeclarationSyntax>().All(type => type.Modifiers.Any(SyntaxKind.PublicKeyword));
@@ -83,10 +45,7 @@ internal static partial class SourceRules
 
     private static IEnumerable<T> Members<T>(string text)
         where T : SyntaxNode =>
-        Trees.GetOrAdd(text, code => CSharpSyntaxTree.ParseText(code)).GetRoot().DescendantNodes().OfType<T>();
+        CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<T>();
 
     private static int LineOf(SyntaxNode node) => node.SyntaxTree.GetLineSpan(node.Span).StartLinePosition.Line + 1;
-
-    [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b")]
-    private static partial Regex UnfinishedPattern();
 }

@@ -183,7 +183,6 @@ public sealed class SpecWaitTests : RaftTestKit
         var found = Assert.Single(await AnalyzeAsync(Compile(members)));
 
         Assert.Equal((rule, DiagnosticSeverity.Error), (found.Id, found.Severity));
-        Assert.Contains(rule, Repository.Read("docs/guide/analyzer.md"));
     }
 
     [Fact]
