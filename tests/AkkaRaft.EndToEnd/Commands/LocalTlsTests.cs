@@ -83,7 +83,6 @@ public sealed class LocalTlsTests
     {
         var blocks = BlocksOfGuide("csharp");
         var parts = blocks[0].Split("using var system = ActorSystem.Create(\"client\", config);\n");
-        Assert.Contains(parts[1].Replace("akka.ssl.tcp", "akka.tcp"), ReadmeProgram.Read("README.md"));
         var code = $$"""
             using System.Security.Cryptography.X509Certificates;
             using Akka.Actor;

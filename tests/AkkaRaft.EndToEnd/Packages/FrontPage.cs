@@ -57,7 +57,8 @@ internal sealed class FrontPage(NewUser user)
         }
     }
 
-    private Task SaveAsync(string file, string text) => File.WriteAllTextAsync(Path.Combine(_folder, file), text.Replace("500", $"{_ports}"));
+    private Task SaveAsync(string file, string text) =>
+        File.WriteAllTextAsync(Path.Combine(_folder, file), text.Replace("500", $"{_ports}"));
 
     private async Task ProposeToThreeNodesAsync()
     {

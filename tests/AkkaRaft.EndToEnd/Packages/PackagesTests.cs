@@ -62,6 +62,9 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     }
 
     [Fact]
+    public Task The_readme_works_as_printed() => new FrontPage(feed.User).FollowAsync();
+
+    [Fact]
     public async Task The_template_and_the_tutorial_work_as_printed()
     {
         var create = Tutorial.CommandsIn(1)[1];
