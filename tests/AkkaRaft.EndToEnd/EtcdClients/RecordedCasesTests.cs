@@ -12,7 +12,7 @@ namespace AkkaRaft.EndToEnd.EtcdClients;
 [Trait("Lane", "nightly-etcd")]
 public sealed class RecordedCasesTests : IDisposable
 {
-    /// <summary>By case and field. docs/guide/etcd.md gives the reasons.</summary>
+    /// <summary>By case and field. docs/guide/etcd.md explains the differences.</summary>
     private static readonly string[] KnownDifferences =
     [
         // A misspelled name of an enum is refused, not ignored.

@@ -3,7 +3,7 @@ import json
 import re
 import urllib.request
 
-# What AkkaRaft's result must match instead. docs/guide/etcd.md gives the reasons.
+# What AkkaRaft's result must match instead. docs/guide/etcd.md explains the differences.
 KNOWN_DIFFERENCES = {
     'snapshot status saved': '^exit 1.*Error: (file size too small|invalid database)',
     'snapshot restore saved': '^exit 2.*cannot open database',

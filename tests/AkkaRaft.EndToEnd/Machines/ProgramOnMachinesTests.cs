@@ -185,7 +185,7 @@ public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
 
     private static string NameOf(JsonElement node) => $"{node.GetProperty("node")}";
 
-    private static string AsOperator(string arguments) => $"{Site.BlocksIn(Page, "sh")[0].Split('\n')[0]}\n{Program} {arguments}";
+    private static string AsOperator(string arguments) => $"{Site.BlocksIn(Page, "sh")[1].Split('\n')[0]}\n{Program} {arguments}";
 
     private RunningProgram Start(string node, string directory = ".") => _site.Start(
         _site.Nodes[node], $"mkdir -p {directory}; cd {directory}; exec {Program} node --config {_site.Nodes[node].Folder}/node.conf");
