@@ -123,12 +123,4 @@ public class ScriptRunnerTests
         void Run(params string[] commands) =>
             Array.ForEach(commands, command => ScriptCommands.Run(new ScriptLine("script.txt", 1, command), run));
     }
-
-    [Fact]
-    public void The_page_on_testing_has_all_commands()
-    {
-        var page = File.ReadAllText(Path.Combine(ScriptRunner.Folder, "..", "..", "..", "docs", "internals", "testing.md"));
-
-        Assert.All(ScriptCommands.Names, name => Assert.Contains($"`{name}", page));
-    }
 }

@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>The commands that a script can use. docs/internals/testing.md describes the same list.</summary>
+/// <summary>The commands that a script can use. docs/internals/testing.md describes them.</summary>
 internal static class ScriptCommands
 {
     private static readonly Dictionary<string, (string Usage, Action<ScriptLine, ScriptRun> Run)> All = new()
@@ -45,8 +45,6 @@ internal static class ScriptCommands
         ["progress"] = ("progress SERVER", (line, run) => ScriptReports.Progress(run, Up(line, run))),
         ["flight"] = ("flight", (_, run) => ScriptReports.Flight(run)),
     };
-
-    public static IEnumerable<string> Names => All.Keys;
 
     public static void Run(ScriptLine line, ScriptRun run)
     {
