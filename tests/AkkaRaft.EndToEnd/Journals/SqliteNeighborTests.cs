@@ -135,12 +135,14 @@ public sealed class SqliteNeighborTests
         await using var host = OnSqlite();
         await host.StartAsync();
         await host.AddAsync(100);
+        var writeAheadLog = $"{SqliteFile.PathIn(host.Directory)}-wal";
+        Assert.True(File.Exists(writeAheadLog));
 
         // Akka 1.5.75 runs these callbacks in reverse order, and WhenTerminated completes after the first.
         host.System.RegisterOnTermination(() => { });
         await host.StopAsync();
 
-        Assert.False(File.Exists($"{SqliteFile.PathIn(host.Directory)}-wal"));
+        Assert.False(File.Exists(writeAheadLog));
     }
 
     [Fact]
