@@ -33,6 +33,7 @@ internal sealed class JournalConnections(SqliteJournalFiles files) : DataContext
         if (Configured.TryGetValue(handle, out _))
         {
             // Durability depends on this pragma, so it is set each time. Setting fullfsync again would expire the prepared statements.
+            // See tests/Upstream/sqlite-pool-keeps-pragmas.sh.
             Check(raw.sqlite3_exec(handle, "PRAGMA synchronous=FULL"));
             return;
         }

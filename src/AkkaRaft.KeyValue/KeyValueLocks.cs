@@ -73,6 +73,7 @@ public static class KeyValueLocks
     private static async Task<LockQueue> QueueAsync(KeyValueClient client, string name, CancellationToken cancellationToken)
     {
         // ToListAsync would continue in the caller's synchronization context, whose thread may be waiting for this method.
+        // See tests/Upstream/dotnet-async-linq-resumes-in-the-callers-context.sh.
         List<KeysListed> pages = [];
         await foreach (var page in client.PagesAsync($"{name}/", cancellationToken).ConfigureAwait(false))
         {

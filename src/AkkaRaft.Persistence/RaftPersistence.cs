@@ -103,6 +103,7 @@ public sealed class RaftPersistence : IExtension
             """;
 
         // Akka's own rendering leaves out the quotes of an empty string, which then swallows the next key.
+        // See tests/Upstream/akka-config-rendering-moves-keys.sh.
         static string CopyOf(HoconValue value, string path) => value.IsObject()
             ? string.Join('\n', value.GetObject().Items.Select(item => CopyOf(item.Value, $"{path}.{item.Key}")))
             : $"{path} = \"{value.GetString()}\"";

@@ -5,6 +5,7 @@ namespace AkkaRaft.Storage.RocksDb;
 /// <summary>
 /// Remembers ranges of keys that have only removed rows. RocksDB visits each removed row until a compaction drops it. So in a table that
 /// serves as a queue, each look at the first row would take longer than the one before (RocksDB #5265).
+/// See tests/Upstream/rocksdb-tombstone-options-do-not-help-a-queue.sh.
 /// </summary>
 /// <remarks>This only saves time. Forgetting a range changes no result.</remarks>
 internal sealed class EmptyRanges

@@ -19,6 +19,7 @@ public abstract class RaftException : Exception, ISurrogated
 
 #pragma warning disable SYSLIB0051, CS0672 // Akka.Remote still serializes exceptions in this way.
     /// <summary>Restores the public properties of the subclass. Each subclass needs a constructor with these parameters.</summary>
+    /// <remarks>Akka.Remote loses an exception without it (tests/Upstream/akka-remote-turns-a-failure-into-a-cancellation.sh).</remarks>
     protected RaftException(SerializationInfo info, StreamingContext context)
         : base(info, context) =>
         StoredProperties.ReadInto(this, info.GetString(ExceptionSurrogate.PropertiesName)!);

@@ -62,6 +62,7 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
 
             // Consume nothing, but leave examined what that read may have examined. Kestrel has told the client that it may replace
             // those bytes. If they counted again, Kestrel could close the connection with FLOW_CONTROL_ERROR.
+            // See tests/Upstream/kestrel-peeking-at-an-http2-body-closes-the-connection.sh.
             body.AdvanceTo(received.Start, examined: received.GetPosition(Math.Min(received.Length, HeaderBytes - 1)));
 
             if (isCompressed)

@@ -10,7 +10,7 @@ namespace AkkaRaft.Journal.Sqlite.Plugin;
 /// <summary>The journal of Akka.Persistence.Sql in a user's host. It overrides nothing, and only stays on its own database.</summary>
 /// <remarks>
 /// Version 1.5.73 applies the application's <see cref="DataOptionsSetup"/> to all its instances, and then ignores their own options. No
-/// public member can undo that. Delete this class when findings/akka-persistence-sql-global-options-win.sh fails for our version.
+/// public member can undo that. Delete this class when tests/Upstream/akka-persistence-sql-global-options-win.sh says so.
 /// </remarks>
 internal sealed class HostedSqlWriteJournal : SqlWriteJournal
 {

@@ -71,7 +71,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// <summary>Writes a backup to a stream of the application. If that cannot seek, it gets the finished backup from a file.</summary>
     /// <remarks>
     /// A response of ASP.NET Core cannot take back a failed attempt. It also refuses the synchronous writes that <see cref="ZipArchive"/>
-    /// makes even in its asynchronous methods.
+    /// makes even in its asynchronous methods (tests/Upstream/dotnet-async-zip-writes-synchronously.sh).
     /// </remarks>
     public async Task<IReadOnlyList<RegionBackupSummary>> DeliverAsync(
         Stream target, NoQuorumPolicy policy, CancellationToken cancellation)

@@ -23,6 +23,7 @@ internal sealed class ClusterMembers(ActorSystem system, string? role)
     public static bool IsIn(ActorSystem system) => ((ExtendedActorSystem)system).Provider is IClusterActorRefProvider;
 
     /// <summary>The other members, reachable or not. A node that has been downed keeps its last view, which no longer counts.</summary>
+    /// <remarks>See tests/Upstream/akka-cluster-downed-node-keeps-its-members.sh.</remarks>
     public IReadOnlyList<Address> Others() => _cluster is { IsTerminated: false } cluster
         ? [.. cluster.State.Members.Where(member => member.Address != Self && Counts(member)).Select(member => member.Address)]
         : [];

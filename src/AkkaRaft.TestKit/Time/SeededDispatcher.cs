@@ -20,6 +20,7 @@ internal sealed class SeededDispatcher : MessageDispatcher
         Id = configurator.Config.GetString("id");
 
         // With a throughput of 1, Akka 1.5.75 takes two messages in a turn. With a deadline too, it takes one.
+        // See tests/Upstream/akka-throughput-1-takes-two-messages.sh.
         Throughput = 1;
         ThroughputDeadlineTime = 0;
     }

@@ -9,7 +9,8 @@ namespace AkkaRaft.Diagnostics;
 /// <remarks>
 /// <para>The workstation collector ends that thread after 20 s without a full collection. The next collection starts a new thread, but does
 /// not wait for it, and may run as a blocking collection instead. With a heap of 350 MB, that stops the server for longer than an election
-/// timeout. No latency mode prevents it. .NET 11 has a fix (dotnet/runtime#119383).</para>
+/// timeout. No latency mode prevents it. .NET 11 has a fix (dotnet/runtime#119383).
+/// See tests/Upstream/dotnet-background-gc-blocks-after-20-seconds.sh.</para>
 /// <para>Log entries live just long enough to become old, and the collector lets old objects grow to twice their live size, or large ones
 /// to more than four times. Its own remedy, <c>GCConserveMemory</c>, compacts in blocking collections.</para>
 /// </remarks>

@@ -48,6 +48,7 @@ internal sealed class BoundedLog : LoggingAdapterBase
     }
 
     /// <summary>Adds a field to each entry. Akka's method of this name drops the field for any adapter but its own.</summary>
+    /// <remarks>See tests/Upstream/akka-log-context-is-lost-on-other-adapters.sh.</remarks>
     public BoundedLog WithContext(string name, object value) => new(_target.WithContext(name, value), _system, _subject);
 
     /// <summary>Compares entries by this subject instead of their fields, for an error that has a new index each time.</summary>

@@ -17,6 +17,7 @@ internal static class Termination
     /// Registers a cleanup for the end of an actor system. Use this instead of <see cref="ActorSystem.RegisterOnTermination"/>. Akka waits
     /// only for the callback that was registered last, so each of ours runs all that are left. Otherwise TLS or a lease would let
     /// <c>Terminate</c> return before the journals are closed.
+    /// See tests/Upstream/akka-terminate-waits-only-for-the-last-callback.sh.
     /// </summary>
     public static void OnTermination(this ActorSystem system, Action cleanup)
     {

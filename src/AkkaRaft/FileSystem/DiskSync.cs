@@ -5,7 +5,7 @@ namespace AkkaRaft.FileSystem;
 
 /// <summary>
 /// Makes files and directories durable, or throws an <see cref="IOException"/>. Nothing else may sync: on Unix, .NET's own calls return
-/// normally when the sync has failed (findings/dotnet-flush-to-disk-hides-a-failed-fsync.sh).
+/// normally when the sync has failed (tests/Upstream/dotnet-flush-to-disk-hides-a-failed-fsync.sh).
 /// </summary>
 /// <remarks>
 /// Never repeat a sync that has failed. Linux reports the error once and marks the pages as clean, so a second sync succeeds without

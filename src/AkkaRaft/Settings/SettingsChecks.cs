@@ -300,6 +300,7 @@ internal static class SettingsChecks
             "heartbeats wait for the next tick, so it must be at most half of akka-raft.election-timeout-min, which is "
             + SettingsReader.ToText(protocol.ElectionTimeoutMin));
 
+        // See tests/Upstream/akka-channel-executor-runs-actors-in-tell.sh.
         reader.Require(
             reader.Config.GetString(ExecutorKey) != "channel-executor",
             ExecutorKey,

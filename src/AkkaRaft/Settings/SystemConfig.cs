@@ -20,6 +20,7 @@ internal static class SystemConfig
         var needsClusterId = isServer && reader.Text(ClusterKey).Length == 0;
 
         // Copy the provider into the configuration, because Akka.Hosting sets it through a Setup object instead of HOCON.
+        // See tests/Upstream/akka-hosting-provider-is-not-in-the-configuration.sh.
         var config = new HoconLines()
             .Add("akka.actor.provider", system.Settings.ProviderClass)
             .Add(ClusterKey, needsClusterId ? system.Name : null)

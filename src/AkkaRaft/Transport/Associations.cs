@@ -18,6 +18,7 @@ namespace AkkaRaft.Transport;
 /// <c>quarantine-after-silence</c> expires, and when a node restarts and a connection from the old process is accepted after one from the
 /// new process. An address has one quarantined uid at a time, so quarantining <see cref="NoUid"/> lifts the earlier quarantine.
 /// Akka.Cluster needs downed nodes to stay quarantined, so there this happens only if <c>akka-raft.lift-quarantine</c> is on.</para>
+/// <para>tests/Upstream/akka-remote-late-connection-quarantines-the-successor.sh reproduces the case of a restart.</para>
 /// </summary>
 internal sealed class Associations : IExtension
 {
@@ -268,6 +269,7 @@ internal sealed class Associations : IExtension
                 break;
             case ActorIdentity { Subject.Path.Address: { } node }:
                 // Require a subject, because Akka answers an undeliverable Identify with an empty ActorIdentity.
+                // See tests/Upstream/akka-remote-answers-identify-for-a-dead-node.sh.
                 ConnectionTo(node)?.OnAnswer();
                 Remember(_echoes, node, EchoesOf(node) + 1);
                 break;

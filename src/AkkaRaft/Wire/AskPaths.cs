@@ -13,7 +13,7 @@ namespace AkkaRaft.Wire;
 /// lets it count from a random number instead. A late reply then finds nobody, and becomes a dead letter.</para>
 /// <para>An id in our messages would not do. An <c>Ask</c> ends with any message that reaches it, and a region is asked with the user's own
 /// messages. No public member of Akka 1.5.75 moves the counter by more than one. Delete this class when
-/// findings/akka-ask-takes-the-reply-for-an-earlier-process.sh fails for our version.</para>
+/// tests/Upstream/akka-ask-takes-the-reply-for-an-earlier-process.sh says so.</para>
 /// </remarks>
 internal static class AskPaths
 {

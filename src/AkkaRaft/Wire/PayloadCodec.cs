@@ -286,6 +286,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     }
 
     // Compare identifiers, not instances: Akka recreates all serializers when an extension adds configuration.
+    // See tests/Upstream/akka-extension-replaces-all-serializers.sh.
     private Serializer? BoundTo(Type type) =>
         Find(type) is { } found && found.Identifier != Find(typeof(object))?.Identifier ? found : null;
 

@@ -66,7 +66,7 @@ internal static partial class ProtoReader
 
     public static T Present<T>(T? part) => part ?? throw new SerializationException($"A message has no {typeof(T).Name}.");
 
-    // Mapperly does not use our own mappings for the items of a repeated field (findings/mapperly-repeated-fields.sh).
+    // Mapperly does not use our own mappings for the items of a repeated field (tests/Upstream/mapperly-repeated-fields.sh).
     public static ClientMessage Read(Proto.ClientMessage message) => new([.. message.Requests.Select(Read)])
     {
         ClusterId = message.ClusterId,

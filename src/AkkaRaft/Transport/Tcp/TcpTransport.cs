@@ -273,6 +273,7 @@ internal sealed class TcpTransport : AkkaTransport
     /// Connects with a blocking call. An async call would register the socket with .NET's own epoll thread, which would then wake up for
     /// every incoming message.
     /// </summary>
+    /// <remarks>See tests/Upstream/dotnet-one-asynchronous-call-keeps-a-socket-watched.sh.</remarks>
     private static Task ConnectOnOwnThread(Socket socket, IPEndPoint endpoint) => Task.Factory
         .StartNew(() => socket.Connect(endpoint), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -12,7 +12,7 @@ internal static class CertificateCheck
 
     /// <summary>
     /// The findings of .NET that are judged here instead. It accepts only a root as the anchor of a chain, and does not check the dates of
-    /// the last certificate of any other chain.
+    /// the last certificate of any other chain (tests/Upstream/dotnet-chain-ignores-the-dates-of-a-trusted-intermediate.sh).
     /// </summary>
     private const X509ChainStatusFlags JudgedHere =
         X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotTimeValid;
