@@ -1,21 +1,11 @@
 #!/usr/bin/env bash
-# Akka.Remote 1.5.75: an Ask is completed by the reply to an Ask of an earlier actor system on the same port.
+# Akka.Remote: an Ask takes the reply to an Ask of an earlier actor system on the same port. The path of an Ask has no random uid, only a
+# counter that starts at 1 in each system. So a client that restarts can be told the outcome of another request.
 #
-# Guess: A reference names one incarnation, so a late reply to an Ask of a system that has ended becomes a dead letter.
-# Seen: An ordinary actor's path has a random uid, but that of an Ask is only a counter, which starts at 1 in each system. The first Ask of
-# the new system has the same path as the first Ask of the old one, and takes its reply.
-# Why it matters: a client that restarts on a fixed port can be told the outcome of another request.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Remote" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the class in src/AkkaRaft/Wire/AskPaths.cs.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Remote <<'CSHARP'
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
@@ -53,8 +43,8 @@ internal sealed class Recorder(ChannelWriter<IActorRef> askers) : UntypedActor
     protected override void OnReceive(object message) => askers.TryWrite(Sender);
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-same path: True
-the new question got: old answer
+run >seen
+expect <<'EXPECTED'
+surprise same path: True
+surprise the new question got: old answer
 EXPECTED

@@ -1,21 +1,11 @@
 #!/usr/bin/env bash
-# Akka.Cluster 1.5.75: a node that was downed goes on showing the members of that moment, as up and reachable.
+# Akka.Cluster: on a node that was downed, Cluster.State keeps showing the members of that moment as up and reachable, although subscribers
+# were told of their removal. Only IsTerminated shows that the view is stale.
 #
-# Guess: Cluster.State of a node that was removed from its cluster shows no other member, or shows them as unreachable, as the subscribers of
-# member events are told that each was removed.
-# Seen: State keeps the last picture for as long as the system runs, also when the other node has ended since. Only IsTerminated tells.
-# Why it matters: code that reads State instead of events, such as a health check or a list of peers, takes nodes of long ago for present ones.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Cluster" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the check of IsTerminated in Others, in src/AkkaRaft.Sharding/Links/ClusterMembers.cs.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Cluster <<'CSHARP'
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
@@ -25,8 +15,8 @@ var config = ConfigurationFactory.ParseString("""
     akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
     akka.cluster.run-coordinated-shutdown-when-down = off
     """);
-var first = Cluster.Get(ActorSystem.Create("finding", config));
-var second = Cluster.Get(ActorSystem.Create("finding", config));
+var first = Cluster.Get(ActorSystem.Create("upstream", config));
+var second = Cluster.Get(ActorSystem.Create("upstream", config));
 first.Join(first.SelfAddress);
 second.Join(first.SelfAddress);
 await Until(() => second.State.Members.Count(member => member.Status == MemberStatus.Up) == 2);
@@ -49,6 +39,11 @@ static async Task Until(Func<bool> condition)
     {
         await Task.Delay(100);
     }
+
+    if (!condition())
+    {
+        throw new TimeoutException();
+    }
 }
 
 internal sealed class Subscriber : ReceiveActor
@@ -61,8 +56,8 @@ internal sealed class Subscriber : ReceiveActor
     }
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-the other node, which has ended: Up, reachable: True
-a subscriber was told that it was removed: True
+run >seen
+expect <<'EXPECTED'
+surprise the other node, which has ended: Up, reachable: True
+control  a subscriber was told that it was removed: True
 EXPECTED

@@ -1,21 +1,11 @@
 #!/usr/bin/env bash
-# Akka 1.5.75: a section with an empty string changes its structure if it is rendered and parsed again.
+# Akka: HoconValue.ToString renders an empty string without quotes. If that text is parsed again, the next object silently disappears, and
+# its keys move up one level.
 #
-# Guess: parsing the text of HoconValue.ToString gives the same settings.
-# Seen: the empty string is rendered without quotes. The parser reports no error, but the object after it is gone, and its keys have moved
-# up one level.
-# Why it matters: a persistence plugin's section cannot be copied to a second id as text. The copy silently loses its circuit breaker.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: CopyOf in src/AkkaRaft.Persistence/RaftPersistence.cs.
+source "$(dirname "$0")/common.sh"
+
+build Akka <<'CSHARP'
 using Akka.Configuration;
 
 foreach (var serializer in new[] { "json", "" })
@@ -25,8 +15,8 @@ foreach (var serializer in new[] { "json", "" })
     Console.WriteLine($"'{serializer}': {string.Join(", ", copy.GetValue("journal").GetObject().Items.Keys)}");
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-'json': serializer, circuit-breaker
-'': serializer, max-failures
+run >seen
+expect <<'EXPECTED'
+control  'json': serializer, circuit-breaker
+surprise '': serializer, max-failures
 EXPECTED

@@ -1,25 +1,12 @@
 #!/usr/bin/env bash
-# Akka.Hosting 1.5.75: an actor system with remoting says in its configuration that it has none.
+# Akka.Hosting: after WithRemoting, akka.actor.provider in the system's configuration still names the local provider. Only
+# Settings.ProviderClass is right.
 #
-# Guess: after WithRemoting, akka.actor.provider in system.Settings.Config names the remote provider, as it does where HOCON chose it.
-# Seen: it is Akka's default, "Akka.Actor.LocalActorRefProvider", while the system listens and has a RemoteActorRefProvider. WithRemoting names
-# the provider in a BootstrapSetup, which the configuration is not told of; its port is there.
-# Why it matters: a library that looks into the configuration, to check that members on other nodes can be reached for instance, is wrong in each
-# system that Akka.Hosting made. system.Settings.ProviderClass is right in both.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup>
-    <PackageReference Include="Akka.Remote.Hosting" Version="[1.5.75]" />
-    <PackageReference Include="Microsoft.Extensions.Hosting" Version="[10.0.15]" />
-  </ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: src/AkkaRaft/Settings/SystemConfig.cs and src/AkkaRaft.Sharding/Hosting/RegionConfig.cs copy the provider into the
+# configuration.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Remote Akka.Hosting Akka.Remote.Hosting Microsoft.Extensions.Hosting <<'CSHARP'
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
@@ -27,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 var builder = Host.CreateEmptyApplicationBuilder(null);
-builder.Services.AddAkka("finding", akka => akka.AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend).WithRemoting("127.0.0.1", 0));
+builder.Services.AddAkka("upstream", akka => akka.AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend).WithRemoting("127.0.0.1", 0));
 using var host = builder.Build();
 await host.StartAsync();
 var system = host.Services.GetRequiredService<ActorSystem>();
@@ -36,9 +23,9 @@ Console.WriteLine($"in the configuration: {system.Settings.Config.GetString("akk
 Console.WriteLine($"ProviderClass: {system.Settings.ProviderClass.Split(',')[0]}");
 await host.StopAsync();
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-provider: RemoteActorRefProvider
-in the configuration: Akka.Actor.LocalActorRefProvider
-ProviderClass: Akka.Remote.RemoteActorRefProvider
+run >seen
+expect <<'EXPECTED'
+control  provider: RemoteActorRefProvider
+surprise in the configuration: Akka.Actor.LocalActorRefProvider
+control  ProviderClass: Akka.Remote.RemoteActorRefProvider
 EXPECTED

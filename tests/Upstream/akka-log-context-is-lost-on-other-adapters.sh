@@ -1,24 +1,14 @@
 #!/usr/bin/env bash
-# Akka 1.5.75: WithContext silently drops its field unless the adapter is the one that Akka itself has made.
+# Akka: WithContext silently drops its field on any ILoggingAdapter but Akka's own, such as a decorator.
 #
-# Guess: WithContext extends ILoggingAdapter, so it also works on an adapter that decorates Akka's and passes each entry on.
-# Seen: the entry arrives without the field, and nothing reports that. The field survives only if it is added below the decorator.
-# Why it matters: an adapter that filters or shortens entries removes their context from all structured logs.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the method WithContext in src/AkkaRaft/Diagnostics/BoundedLog.cs.
+source "$(dirname "$0")/common.sh"
+
+build Akka <<'CSHARP'
 using Akka.Actor;
 using Akka.Event;
 
-using var system = ActorSystem.Create("finding", "akka { loggers = [], stdout-loglevel = OFF }");
+using var system = ActorSystem.Create("upstream", "akka { loggers = [], stdout-loglevel = OFF }");
 using var inbox = Inbox.Create(system);
 system.EventStream.Subscribe(inbox.Receiver, typeof(Warning));
 
@@ -43,9 +33,9 @@ internal sealed class Decorator(ILoggingAdapter inner) : LoggingAdapterBase(inne
     protected override void NotifyLog(LogLevel level, object message, Exception cause) => inner.Log(level, cause, (LogMessage)message);
 }
 CSHARP
-dotnet run -v quiet | grep decorator | tee output
-diff - output <<'EXPECTED'
-no decorator: Order, Tenant
-context above the decorator: Order
-context below the decorator: Order, Tenant
+run | grep decorator >seen
+expect <<'EXPECTED'
+control  no decorator: Order, Tenant
+surprise context above the decorator: Order
+control  context below the decorator: Order, Tenant
 EXPECTED

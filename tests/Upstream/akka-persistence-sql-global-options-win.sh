@@ -1,24 +1,11 @@
 #!/usr/bin/env bash
-# Akka.Persistence.Sql 1.5.73: a DataOptionsSetup turns off the options that a MultiDataOptionsSetup has for one journal.
+# Akka.Persistence.Sql: a DataOptionsSetup overrides the options that a MultiDataOptionsSetup has for one journal. So an application that
+# adds one silently moves the journal of each library to its own database.
 #
-# Guess: if a system has both, the options for a plugin id win over those for all plugins. The journal applies them in that order.
-# Seen: the journal writes to own.db while it has only its own options, and to global.db as soon as the other setup is there too.
-# Applying the global options makes a copy of the journal's settings, and that copy has no plugin id.
-# Why it matters: an application that adds a DataOptionsSetup moves the journal of each library to its own database, without a warning.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-  <ItemGroup>
-    <PackageReference Include="Akka.Persistence.Sql" Version="[1.5.73]" />
-    <PackageReference Include="Microsoft.Data.Sqlite" Version="[10.0.15]" />
-  </ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the class in src/AkkaRaft.Journal.Sqlite/Plugin/HostedSqlWriteJournal.cs.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Persistence Akka.Persistence.Sql Microsoft.Data.Sqlite <<'CSHARP'
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -36,7 +23,7 @@ foreach (var hasGlobal in new[] { false, true })
     var own = new MultiDataOptionsSetup();
     own.AddDataOptions(plugin, On("own.db"));
     var setup = BootstrapSetup.Create().WithConfig(config).And(own);
-    using var system = ActorSystem.Create("finding", hasGlobal ? setup.And(new DataOptionsSetup(On("global.db"))) : setup);
+    using var system = ActorSystem.Create("upstream", hasGlobal ? setup.And(new DataOptionsSetup(On("global.db"))) : setup);
     using var inbox = Inbox.Create(system);
     var write = new WriteMessages([new AtomicWrite(new Persistent("event", 1, "id"))], inbox.Receiver, actorInstanceId: 1);
     Persistence.Instance.Apply(system).JournalFor(plugin).Tell(write);
@@ -46,8 +33,8 @@ foreach (var hasGlobal in new[] { false, true })
     DataOptions On(string file) => new DataOptions().UseConnectionString("SQLite.MS", $"Data Source={folder.FullName}/{file}");
 }
 CSHARP
-dotnet run -v quiet -p:NuGetAudit=false -p:WarningLevel=0 | tail -2 | tee output
-diff - output <<'EXPECTED'
-global options: False, written to: own.db
-global options: True, written to: global.db
+run >seen
+expect <<'EXPECTED'
+control  global options: False, written to: own.db
+surprise global options: True, written to: global.db
 EXPECTED

@@ -1,21 +1,11 @@
 #!/usr/bin/env bash
-# Akka.Remote 1.5.75: Identify to an actor on a node that has ended is answered, as if the node ran without such an actor.
+# Akka.Remote: the sender's own dead letters answer an Identify to a node that has ended. The ActorIdentity has no subject, just like that
+# of a running node without such an actor. So only an answer with a subject proves that the node is reachable.
 #
-# Guess: Nobody answers, so an answer of any kind shows that the other node can be reached.
-# Seen: The sender's own dead letters answer with an ActorIdentity without a subject, the same answer that a running node gives for a path without
-# an actor. Only an answer with a subject comes from the other node.
-# Why it matters: a health check that sends Identify, and counts every ActorIdentity as a sign of life, never notices that a node is gone.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Remote" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: src/AkkaRaft/Transport/Associations.cs counts only an ActorIdentity with a subject.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Remote <<'CSHARP'
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -41,7 +31,8 @@ async Task Report(string state, string name)
     {
         try
         {
-            var answer = await here.ActorSelection($"{address}/user/{name}").Ask<ActorIdentity>(new Identify(attempt), TimeSpan.FromSeconds(1));
+            var target = here.ActorSelection($"{address}/user/{name}");
+            var answer = await target.Ask<ActorIdentity>(new Identify(attempt), TimeSpan.FromSeconds(1));
             Console.WriteLine($"{state}: answered, subject: {(answer.Subject is null ? "none" : "the actor")}");
             return;
         }
@@ -55,9 +46,9 @@ async Task Report(string state, string name)
 
 internal sealed class Silent : ReceiveActor;
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-running, with the actor   : answered, subject: the actor
-running, without the actor: answered, subject: none
-ended                     : answered, subject: none
+run >seen
+expect <<'EXPECTED'
+control  running, with the actor   : answered, subject: the actor
+control  running, without the actor: answered, subject: none
+surprise ended                     : answered, subject: none
 EXPECTED

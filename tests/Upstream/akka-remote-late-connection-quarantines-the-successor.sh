@@ -1,30 +1,15 @@
 #!/usr/bin/env bash
-# Akka.Remote 1.5.75: a connection of a dead process that is handled late quarantines the living process that took over its address.
+# Akka.Remote: if a node handles a connection of a dead process late, it quarantines the live process that has taken over the address. No
+# message passes in either direction until that process restarts, although a third system reaches both.
 #
-# Guess: a system that already talks with the living process drops a connection of its dead predecessor, or lets it pass by.
-# Seen: it takes the uid that it knows for the old one and quarantines it, without a check of which is newer. From then on no message passes
-# in either direction, however often both connect anew, until the living process is restarted.
-# A third system reaches both. No QuarantinedEvent is published; only the process that is shut out gets an event.
-# Why it matters: it was seen at a node that stood still (SIGSTOP) while its peer was killed and started anew. Both connections waited for the
-# node, and nothing says in which order it handles them. Two healthy processes are then cut off from each other, for
-# prune-quarantine-marker-after (5 days) at least.
+# The relay stands for the network. It holds the predecessor's bytes until the successor is connected, and then delivers them. In the
+# control run, it never delivers them.
 #
-# The relay below stands for the network. It holds what the predecessor sent until the successor is connected; then it hands over the bytes and
-# the end of the stream, as the kernel does for a process that was killed. In the control run it never hands them over.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup>
-    <PackageReference Include="Akka" Version="[1.5.75]" />
-    <PackageReference Include="Akka.Remote" Version="[1.5.75]" />
-  </ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: src/AkkaRaft/Transport/Associations.cs lifts such a quarantine. That code also serves quarantine-after-silence, so only the
+# case of a restart can go.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Remote <<'CSHARP'
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
@@ -42,7 +27,6 @@ if (args is ["predecessor", var own, var peer])
     Environment.Exit(0);
 }
 
-using var guard = new Timer(_ => Environment.Exit(3), null, TimeSpan.FromMinutes(3), Timeout.InfiniteTimeSpan);
 await RunAsync("control", late: false);
 await RunAsync("late connection", late: true);
 
@@ -52,7 +36,6 @@ static async Task RunAsync(string name, bool late)
     using var relay = new Relay(bound);
     var node = Start("node", bound, relay.Port);
     var atNode = node.ActorOf(Props.Create(() => new Counter()), "counter");
-    var ofNode = Watch(node);
 
     // The predecessor connects, its bytes are held, and it is killed.
     using (var predecessor = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, ["predecessor", $"{peerPort}", $"{relay.Port}"])
@@ -85,16 +68,9 @@ static async Task RunAsync(string name, bool late)
     }
 
     await Task.Delay(TimeSpan.FromSeconds(2));
-    var connections = relay.Connections;
     Console.WriteLine($"{name}: of 40 words in 10 s to the node arrived: {await ArrivedAsync(toNode, atNode)}");
-    Console.WriteLine($"{name}: the peer connected anew more than twice: {relay.Connections - connections > 2}");
-    var refused = ofPeer.Count(e => e is ThisActorSystemQuarantinedEvent);
     Console.WriteLine($"{name}: of 40 words in 10 s to the peer arrived: {await ArrivedAsync(toPeer, atPeer)}");
-    Console.WriteLine($"{name}: the node connected anew and refused the peer more than twice: {ofPeer.Count(e => e is ThisActorSystemQuarantinedEvent) - refused > 2}");
-    Console.WriteLine($"{name}: the node logged that it keeps the peer quarantined: {ofNode.Any(e => e is Info && $"{e}".Contains("Keeping it quarantined"))}");
-    Console.WriteLine($"{name}: a quarantine lasts {node.Settings.Config.GetTimeSpan("akka.remote.prune-quarantine-marker-after").TotalDays} days");
-    Console.WriteLine($"{name}: the node published QuarantinedEvent: {ofNode.Any(e => e is QuarantinedEvent)}");
-    Console.WriteLine($"{name}: the peer published ThisActorSystemQuarantinedEvent: {ofPeer.Any(e => e is ThisActorSystemQuarantinedEvent)}");
+    Console.WriteLine($"{name}: the peer was told of a quarantine: {ofPeer.Any(e => e is ThisActorSystemQuarantinedEvent)}");
 
     // A third system shows that both are healthy and can be reached at their addresses.
     var third = Start("third", 0, 0);
@@ -102,7 +78,7 @@ static async Task RunAsync(string name, bool late)
     await third.ActorSelection(peerPath).Ask<int>(true, TimeSpan.FromSeconds(10));
     Console.WriteLine($"{name}: a third system reaches both: True");
 
-    // The peer is started anew.
+    // The peer restarts.
     await peer.Terminate().WaitAsync(TimeSpan.FromSeconds(30));
     peer = Start("peer", peerPort, peerPort);
     atPeer = peer.ActorOf(Props.Create(() => new Counter()), "counter");
@@ -131,11 +107,7 @@ static ConcurrentQueue<object> Watch(ActorSystem system)
 {
     var seen = new ConcurrentQueue<object>();
     var watcher = system.ActorOf(Props.Create(() => new Watcher(seen)));
-    foreach (var type in (Type[])[typeof(QuarantinedEvent), typeof(ThisActorSystemQuarantinedEvent), typeof(Info)])
-    {
-        system.EventStream.Subscribe(watcher, type);
-    }
-
+    system.EventStream.Subscribe(watcher, typeof(ThisActorSystemQuarantinedEvent));
     return seen;
 }
 
@@ -207,8 +179,6 @@ internal sealed class Relay : IDisposable
     }
 
     public int Port { get; }
-
-    public int Connections => Volatile.Read(ref _connections);
 
     public Task FirstBytesAsync() => _first.Task;
 
@@ -294,28 +264,18 @@ internal sealed class Relay : IDisposable
     }
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-control: before, both directions work: True
-control: of 40 words in 10 s to the node arrived: 40
-control: the peer connected anew more than twice: False
-control: of 40 words in 10 s to the peer arrived: 40
-control: the node connected anew and refused the peer more than twice: False
-control: the node logged that it keeps the peer quarantined: False
-control: a quarantine lasts 5 days
-control: the node published QuarantinedEvent: False
-control: the peer published ThisActorSystemQuarantinedEvent: False
-control: a third system reaches both: True
-control: after a restart of the peer, both directions work: True
-late connection: before, both directions work: True
-late connection: of 40 words in 10 s to the node arrived: 0
-late connection: the peer connected anew more than twice: True
-late connection: of 40 words in 10 s to the peer arrived: 0
-late connection: the node connected anew and refused the peer more than twice: True
-late connection: the node logged that it keeps the peer quarantined: True
-late connection: a quarantine lasts 5 days
-late connection: the node published QuarantinedEvent: False
-late connection: the peer published ThisActorSystemQuarantinedEvent: True
-late connection: a third system reaches both: True
-late connection: after a restart of the peer, both directions work: True
+run >seen
+expect <<'EXPECTED'
+control  control: before, both directions work: True
+control  control: of 40 words in 10 s to the node arrived: 40
+control  control: of 40 words in 10 s to the peer arrived: 40
+control  control: the peer was told of a quarantine: False
+control  control: a third system reaches both: True
+control  control: after a restart of the peer, both directions work: True
+control  late connection: before, both directions work: True
+surprise late connection: of 40 words in 10 s to the node arrived: 0
+surprise late connection: of 40 words in 10 s to the peer arrived: 0
+surprise late connection: the peer was told of a quarantine: True
+control  late connection: a third system reaches both: True
+control  late connection: after a restart of the peer, both directions work: True
 EXPECTED

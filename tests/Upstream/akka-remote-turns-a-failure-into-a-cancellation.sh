@@ -1,22 +1,11 @@
 #!/usr/bin/env bash
-# Akka.Remote 1.5.75: a Status.Failure loses an exception that has no serialization constructor, and Ask reports a cancellation.
+# Akka.Remote: a Status.Failure loses an exception that has no serialization constructor, and Ask reports a cancellation instead. .NET has
+# made that constructor obsolete, and a local Ask does not need it.
 #
-# Guess: the asker gets the exception, or at least another one with its message. .NET 8 has made that constructor obsolete, so new
-# exception types do not have it.
-# Seen: the same actor fails a local Ask with its exception, and a remote one with a TaskCanceledException. A type that has the
-# constructor arrives.
-# Why it matters: a caller on another node cannot tell a refusal from a request that was given up, and local tests do not show it.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Remote" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the serialization constructors and GetObjectData of src/AkkaRaft/RaftException.cs and of our other exceptions.
+source "$(dirname "$0")/common.sh"
+
+build Akka Akka.Remote <<'CSHARP'
 using Akka.Actor;
 
 const string config = """
@@ -51,10 +40,10 @@ internal sealed class Refuser : ReceiveActor
         Sender.Tell(new Status.Failure(kind == "with" ? new InvalidOperationException("sold out") : new SoldOutException("sold out"))));
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-local, with the constructor: InvalidOperationException
-local, without the constructor: SoldOutException
-remote, with the constructor: InvalidOperationException
-remote, without the constructor: TaskCanceledException
+run >seen
+expect <<'EXPECTED'
+control  local, with the constructor: InvalidOperationException
+control  local, without the constructor: SoldOutException
+control  remote, with the constructor: InvalidOperationException
+surprise remote, without the constructor: TaskCanceledException
 EXPECTED

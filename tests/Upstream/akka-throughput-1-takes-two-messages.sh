@@ -1,26 +1,16 @@
 #!/usr/bin/env bash
-# Akka 1.5.75: a dispatcher with throughput = 1 lets an actor take two messages in a turn.
+# Akka: a dispatcher with throughput = 1 lets an actor take two messages in a turn. A test then cannot explore every order of messages.
 #
-# Guess: throughput = 1 gives the thread to the next actor after each message.
-# Seen: on one thread, two actors with six messages each take turns in pairs.
-# Why it matters: throughput = 1 is the usual way to get a fair order, or to let a test explore every order of messages.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka" Version="[1.5.75]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the ThroughputDeadlineTime in src/AkkaRaft.TestKit/Time/SeededDispatcher.cs.
+source "$(dirname "$0")/common.sh"
+
+build Akka <<'CSHARP'
 using System.Collections.Concurrent;
 using Akka.Actor;
 
 foreach (var settings in new[] { "throughput = 1", "throughput = 100" })
 {
-    var system = ActorSystem.Create("finding", $$"""
+    var system = ActorSystem.Create("upstream", $$"""
         akka.loglevel = ERROR
         one-thread { type = ForkJoinDispatcher, dedicated-thread-pool.thread-count = 1, {{settings}} }
         """);
@@ -48,8 +38,8 @@ internal sealed class Runner : ReceiveActor
     public Runner() => Receive<Action>(action => action());
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-throughput = 1: aabbaabbaabb
-throughput = 100: aaaaaabbbbbb
+run >seen
+expect <<'EXPECTED'
+surprise throughput = 1: aabbaabbaabb
+control  throughput = 100: aaaaaabbbbbb
 EXPECTED

@@ -1,22 +1,12 @@
 #!/usr/bin/env bash
-# .NET 10.0.12, System.IO.Compression: the asynchronous methods of ZipArchive still write synchronously to a stream that cannot seek.
+# .NET: the asynchronous methods of ZipArchive still write synchronously to a stream that cannot seek. ASP.NET Core refuses such writes to a
+# response.
 #
-# Guess: with CreateAsync, OpenAsync, WriteAsync and DisposeAsync, which .NET 10 has added, the target gets only asynchronous writes.
-# Seen: closing an entry with DisposeAsync calls the target's synchronous Write.
-# Why it matters: ASP.NET Core refuses such writes, so a ZIP file still cannot go straight into the body of a response.
-# Source: dotnet/runtime#1560 asked for the asynchronous methods for this reason.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup>
-    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
-  </PropertyGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: DeliverAsync in src/AkkaRaft.Sharding/Hosting/RegionBackup.cs writes to a file first. A repeated attempt needs that file too,
+# so only this reason for it can go.
+source "$(dirname "$0")/common.sh"
+
+build <<'CSHARP'
 using System.IO.Compression;
 
 var target = new Target { Step = "create" };
@@ -29,7 +19,8 @@ target.Step = "close the entry";
 await entry.DisposeAsync();
 target.Step = "close the archive";
 await zip.DisposeAsync();
-Console.WriteLine($"synchronous writes in: {string.Join(", ", target.Synchronous.Distinct())}");
+Console.WriteLine($"writes synchronously: {target.Synchronous.Count > 0}");
+Console.Error.WriteLine($"synchronous writes in: {string.Join(", ", target.Synchronous.Distinct())}");
 
 sealed class Target : MemoryStream
 {
@@ -42,8 +33,7 @@ sealed class Target : MemoryStream
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken stop = default) => ValueTask.CompletedTask;
 }
 CSHARP
-dotnet build -o program -nologo -v quiet >/dev/null
-dotnet --list-runtimes | grep -o 'NETCore.App 10[^ ]*'
-seen=$(program/finding)
-echo "$seen"
-[ "$seen" = "synchronous writes in: close the entry" ]
+run >seen
+expect <<'EXPECTED'
+surprise writes synchronously: True
+EXPECTED

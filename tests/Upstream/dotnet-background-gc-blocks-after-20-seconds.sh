@@ -1,23 +1,14 @@
 #!/usr/bin/env bash
-# .NET 10.0.12, workstation garbage collector: a background collection that follows 20 seconds without one sometimes blocks all threads.
+# .NET's workstation collector: a background collection that follows 20 seconds without one sometimes blocks all threads. The thread ".NET
+# BGC" has ended by then, and the collection does not wait for the new one (dotnet/runtime#13238).
 #
-# Guess: with GCLatencyMode.SustainedLowLatency and plenty of memory, a full collection that may run in the background does so.
-# Seen: after a wait of 22 s, 2 of 40 processes ran it as a blocking collection (GCKind.FullBlocking). After 2 s, none did. The thread
-# ".NET BGC" had ended during the longer wait. The next collection starts a new one, and blocks unless that thread is already running.
-# Why it matters: with 350 MB of small objects, the pause took 1.4 s. A busy server that rarely needs a full collection is hit hardest.
-# Source: dotnet/runtime#13238. The fix, dotnet/runtime#119383, is in .NET 11.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup>
-    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
-  </PropertyGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# It is a race that hits a few processes in a hundred, so this script tries up to 240.
+#
+# Workaround: the class in src/AkkaRaft/Diagnostics/BackgroundGcKeeper.cs. Check that the runtime has dotnet/runtime#119383 before you
+# delete it.
+source "$(dirname "$0")/common.sh"
+
+build <<'CSHARP'
 using System.Runtime;
 
 GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
@@ -37,21 +28,31 @@ GC.KeepAlive(state);
 
 static void Collect() => GC.Collect(2, GCCollectionMode.Forced, blocking: false);
 CSHARP
-dotnet build -o program -nologo -v quiet >/dev/null
-run() {
-    for _ in $(seq 40); do
-        program/finding "$1" &
+
+# round SECONDS: runs 40 processes that wait that long between two collections.
+round() {
+    local processes=() process
+    for _ in {1..40}; do
+        run "$1" &
+        processes+=($!)
         sleep 0.2
     done
-    wait
+    for process in "${processes[@]}"; do
+        wait "$process"
+    done
 }
-soon=$(run 2)
-# It is a race, so one round may not show it.
-for _ in $(seq 6); do
-    late=$(run 22)
-    if grep -q "gone blocking" <<<"$late"; then break; fi
+
+round 2 >soon
+for _ in {1..6}; do
+    round 22 >>late
+    if grep -q blocking late; then break; fi
 done
-dotnet --list-runtimes | grep -o 'NETCore.App 10[^ ]*'
-echo "after 2 s:" $(sort <<<"$soon" | uniq -c)
-echo "after 22 s:" $(sort <<<"$late" | uniq -c)
-[ "$(sort -u <<<"$soon")" = "thread background" ] && grep -q "gone blocking" <<<"$late"
+sort late | uniq -c
+{
+    echo "after 2 s: $(sort -u soon)"
+    echo "after 22 s, a collection blocked: $(holds "$(grep -c blocking late) > 0")"
+} >seen
+expect <<'EXPECTED'
+control  after 2 s: thread background
+surprise after 22 s, a collection blocked: True
+EXPECTED

@@ -1,22 +1,11 @@
 #!/usr/bin/env bash
-# .NET 10.0.12 on Linux: X509Chain does not end a chain at an intermediate CA in CustomTrustStore, and does not say that this CA has expired.
+# .NET on Linux: X509Chain accepts only a root as its anchor, not an intermediate CA in CustomTrustStore (dotnet/runtime#99426). Without the
+# root, it reports PartialChain, and does not report that the intermediate has expired.
 #
-# Guess: each certificate in CustomTrustStore can be the anchor. If a chain fails, the status of each element lists all of its faults.
-# Seen: only a root can be the anchor (dotnet/runtime #99426 proposes another mode). Without the root, Build returns false with PartialChain.
-# The status is then the same for a current and for an expired intermediate. The dates of the leaf are still checked, and so are those of the
-# intermediate once its root is known.
-# Why it matters: the certificate of a team's issuing CA is not enough to trust what it signs. And the status of a partial chain is not a
-# complete list of faults: a program that reports them must compare the dates of the last certificate itself.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: JudgedHere and the checks that replace it, in src/AkkaRaft/Transport/Tls/CertificateCheck.cs.
+source "$(dirname "$0")/common.sh"
+
+build <<'CSHARP'
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -54,11 +43,11 @@ static X509Certificate2 Issue(string name, X509Certificate2? issuer, int daysLef
         .CopyWithPrivateKey(key);
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<'EXPECTED'
-root and CA trusted: True: CN=leaf [], CN=current CA [], CN=root []
-root and CA trusted: False: CN=leaf [], CN=expired CA [NotTimeValid], CN=root []
-only the CA trusted: False: CN=leaf [], CN=current CA [PartialChain]
-only the CA trusted: False: CN=leaf [], CN=expired CA [PartialChain]
-only the CA trusted: False: CN=expired leaf [NotTimeValid], CN=current CA [PartialChain]
+run >seen
+expect <<'EXPECTED'
+control  root and CA trusted: True: CN=leaf [], CN=current CA [], CN=root []
+control  root and CA trusted: False: CN=leaf [], CN=expired CA [NotTimeValid], CN=root []
+surprise only the CA trusted: False: CN=leaf [], CN=current CA [PartialChain]
+surprise only the CA trusted: False: CN=leaf [], CN=expired CA [PartialChain]
+surprise only the CA trusted: False: CN=expired leaf [NotTimeValid], CN=current CA [PartialChain]
 EXPECTED

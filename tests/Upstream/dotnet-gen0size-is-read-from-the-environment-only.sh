@@ -1,22 +1,11 @@
 #!/usr/bin/env bash
-# .NET 10: System.GC.Gen0Size in runtimeconfig.json changes nothing, and System.GC.Gen0MaxBudget, which no page lists, bounds the youngest
-# generation.
+# .NET: System.GC.Gen0Size in runtimeconfig.json has no effect, although DOTNET_GCgen0size in the environment has. In that file, only the
+# undocumented System.GC.Gen0MaxBudget limits generation 0.
 #
-# Guess: a setting of the collector has one name, with DOTNET_ in front in the environment and System.GC. in front in the file; so
-# System.GC.Gen0Size does what DOTNET_GCgen0size does.
-# Seen: with 1 MiB in the file under System.GC.Gen0Size a program that allocates 1 GB collects as seldom as without it. Under
-# System.GC.Gen0MaxBudget, or as DOTNET_GCgen0size in the environment, it collects about 950 times.
-# Why it matters: the default grows with the processor's last cache, to 150 MiB and more on servers, and a program can't choose its environment.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: Gen0MaxBudget instead of Gen0Size in src/AkkaRaft.Node/AkkaRaft.Node.csproj and in the template's App.1.csproj.
+source "$(dirname "$0")/common.sh"
+
+build <<'CSHARP'
 for (var i = 0; i < 1_000_000; i++)
 {
     Kept.Array = new byte[1000];
@@ -29,19 +18,28 @@ internal static class Kept
     public static byte[] Array = [];
 }
 CSHARP
-dotnet build -c Release -o out -v quiet -nologo >build.log || { cat build.log; exit 1; }
+cp out/upstream.runtimeconfig.json built.json
 
+# collections SETTING: counts the collections for 1 GB of garbage, with that setting at 1 MiB in runtimeconfig.json.
 collections() {
-    printf '{"runtimeOptions":{"tfm":"net10.0","framework":{"name":"Microsoft.NETCore.App","version":"10.0.0"},"configProperties":{%s}}}\n' \
-        "$1" >out/finding.runtimeconfig.json
-    ./out/finding
+    sed "s/\"configProperties\": {/&\"$1\": 1048576,/" built.json >out/upstream.runtimeconfig.json
+    run
 }
 
-default=$(collections '')
-size=$(collections '"System.GC.Gen0Size":1048576')
-budget=$(collections '"System.GC.Gen0MaxBudget":1048576')
-environment=$(DOTNET_GCgen0size=0x100000 collections '')
-dotnet --version
-echo "collections: default $default, Gen0Size in the file $size, Gen0MaxBudget in the file $budget, GCgen0size in the environment $environment"
-[ "$size" -le $((default + default / 10 + 1)) ] && [ "$budget" -gt 700 ] && [ "$environment" -gt 700 ] && [ "$default" -lt 350 ] \
-    || { echo "This has changed."; exit 1; }
+default=$(collections Unused)
+environment=$(DOTNET_GCgen0size=0x100000 collections Unused)
+budget=$(collections System.GC.Gen0MaxBudget)
+size=$(collections System.GC.Gen0Size)
+echo "collections: $default by default, $environment with GCgen0size, $budget with Gen0MaxBudget, $size with Gen0Size"
+{
+    echo "few collections by default: $(holds "$default < 350")"
+    echo "GCgen0size in the environment works: $(holds "$environment > 700")"
+    echo "Gen0MaxBudget in the file works: $(holds "$budget > 700")"
+    echo "Gen0Size in the file works: $(holds "$size > 700")"
+} >seen
+expect <<'EXPECTED'
+control  few collections by default: True
+control  GCgen0size in the environment works: True
+control  Gen0MaxBudget in the file works: True
+surprise Gen0Size in the file works: False
+EXPECTED

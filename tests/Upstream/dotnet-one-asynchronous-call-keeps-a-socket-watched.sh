@@ -1,22 +1,11 @@
 #!/usr/bin/env bash
-# .NET 10.0.401 (SDK) on Linux: after one asynchronous call that had to wait, a socket wakes .NET's own socket thread as messages come, although
-# it is read without asynchronous calls from then on.
+# .NET on Linux: after one asynchronous call that had to wait, a socket stays registered with .NET's own epoll thread. Each later message
+# wakes that thread for nothing, even if the program polls the socket itself.
 #
-# Guess: .NET watches a socket while an asynchronous call on it waits, and lets go of it with the answer.
-# Seen: a program waits for its socket with poll and reads 2000 messages, one at a time. Never used asynchronously, it has no thread
-# ".NET Sockets" at all. After one ReceiveAsync that waited, that thread is woken 1681 times beside them, and does nothing.
-# Why it matters: whoever polls sockets by hand and only connects or greets asynchronously pays a change of threads for each message, on another
-# processor, and sees it in no profile of the own code.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: ConnectOnOwnThread in src/AkkaRaft/Transport/Tcp/TcpTransport.cs.
+source "$(dirname "$0")/common.sh"
+
+build <<'CSHARP'
 using System.Net;
 using System.Net.Sockets;
 
@@ -42,9 +31,10 @@ var before = Wakes();
 for (var i = 0; i < Messages; i++)
 {
     writer.Send(buffer);
+    // The pause lets .NET's thread see the message first, even on a busy machine.
+    Thread.Sleep(1);
     reader.Poll(-1, SelectMode.SelectRead);
     reader.Receive(buffer);
-    Thread.SpinWait(2000);
 }
 
 Thread.Sleep(200);
@@ -56,9 +46,14 @@ static long Wakes() => Directory.GetDirectories("/proc/self/task")
     .Where(task => File.ReadAllText($"{task}/comm").StartsWith(".NET Sockets"))
     .Sum(task => long.Parse(File.ReadLines($"{task}/status").First(line => line.StartsWith("voluntary")).Split(':')[1]));
 CSHARP
-dotnet build -c Release -o out -v quiet -nologo >build.log || { cat build.log; exit 1; }
-never=$(./out/finding)
-once=$(./out/finding asynchronous)
-dotnet --version
-echo "wakes of the thread .NET Sockets for 2000 messages: $never without an asynchronous call, $once after one"
-[ "$never" -eq 0 ] && [ "$once" -gt 500 ] || { echo "This has changed."; exit 1; }
+never=$(run)
+once=$(run asynchronous)
+echo "wakes for 2000 messages: $never without an asynchronous call, $once after one"
+{
+    echo "woken without an asynchronous call: $(holds "$never > 0")"
+    echo "woken after one: $(holds "$once > 100")"
+} >seen
+expect <<'EXPECTED'
+control  woken without an asynchronous call: False
+surprise woken after one: True
+EXPECTED

@@ -1,22 +1,11 @@
 #!/usr/bin/env bash
-# ASP.NET Core 10: a handler that peeks at an HTTP/2 request's body can make Kestrel close the connection of a correct client.
+# Kestrel: ReadAtLeastAsync marks the bytes of an HTTP/2 body as examined, and grants the client that much window. AdvanceTo(buffer.Start)
+# then takes the window back on the server only. So a peek can close the connection of a correct client with FLOW_CONTROL_ERROR.
 #
-# Guess: ReadAtLeastAsync, followed by AdvanceTo(buffer.Start), looks at the first bytes and leaves the body as it was.
-# Seen: the upload fails with FLOW_CONTROL_ERROR. ReadAtLeastAsync marks bytes as examined while it waits, and Kestrel grants the client
-# that much window again. AdvanceTo(buffer.Start) then takes the window back on the server only. If the handler leaves those bytes
-# examined, the same upload succeeds.
-# Why it matters: middleware that checks a gRPC message's length before reading it fails only under load, and takes all calls on the
-# connection with it.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk.Web">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the position `examined` in src/AkkaRaft.Etcd/Transport/GrpcRequests.cs.
+source "$(dirname "$0")/common.sh"
+
+PROJECT_SDK=Microsoft.NET.Sdk.Web build <<'CSHARP'
 using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -56,14 +45,14 @@ foreach (var mode in (string[])["keep", "rewind"])
         using var response = await posting;
         Console.WriteLine($"{mode}: {response.StatusCode}");
     }
-    catch (HttpRequestException failure)
+    catch (HttpRequestException failure) when (failure.GetBaseException().Message.Contains("FLOW_CONTROL_ERROR"))
     {
-        Console.WriteLine($"{mode}: {failure.GetBaseException().Message}");
+        Console.WriteLine($"{mode}: FLOW_CONTROL_ERROR");
     }
 }
 CSHARP
-dotnet build -c Release -o out -v quiet -nologo >build.log || { cat build.log; exit 1; }
-
-dotnet --version
-./out/finding | tee seen
-grep -q '^keep: OK' seen && grep -q '^rewind: .*FLOW_CONTROL_ERROR' seen || { echo "This has changed."; exit 1; }
+run >seen
+expect <<'EXPECTED'
+control  keep: OK
+surprise rewind: FLOW_CONTROL_ERROR
+EXPECTED

@@ -1,22 +1,14 @@
 #!/usr/bin/env bash
-# Riok.Mapperly 4.3.1: a hand-written mapping is not used for the items of a collection that has no nullable annotations.
+# Mapperly: a mapping of our own is silently not used for the items of a collection without nullable annotations, such as a repeated field
+# of protoc's classes.
 #
-# Guess: a user mapping from string to Name applies wherever a string becomes a Name, in a property and in a list alike.
-# Seen: it applies to the property. For the items of the list, Mapperly generates `new Name(item)` and reports nothing.
-# Why it matters: protoc's classes have no annotations, so a conversion that works for a field is skipped for a repeated field.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Riok.Mapperly" Version="[4.3.1]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the mapping of ClientMessage that is written out in src/AkkaRaft/Wire/ProtoReader.cs.
+source "$(dirname "$0")/common.sh"
+
+build Riok.Mapperly <<'CSHARP'
 var team = Teams.Map(new Source());
-Console.WriteLine($"property: {team.Leader.Value}, item: {team.Members[0].Value}");
+Console.WriteLine($"property: {team.Leader.Value}");
+Console.WriteLine($"item: {team.Members[0].Value}");
 
 record struct Name(string Value);
 record Team(Name Leader, IReadOnlyList<Name> Members);
@@ -35,5 +27,8 @@ class Source
     public List<string> Members => ["node1"];
 }
 CSHARP
-dotnet run -v quiet | tee output
-diff - output <<<"property: NODE1, item: node1"
+run >seen
+expect <<'EXPECTED'
+control  property: NODE1
+surprise item: node1
+EXPECTED

@@ -1,26 +1,12 @@
 #!/usr/bin/env bash
-# RocksDB 11.12.0.7641 (the NuGet package): its two options against slow scans over deleted keys do not help a queue.
+# RocksDB: a seek to the head of a queue visits every key that was deleted since the last compaction (facebook/rocksdb#5265). Its two
+# options against that do not help: with the flush trigger it visits as many keys, and with the range conversion it still takes several
+# times as long as a seek from the remembered head.
 #
-# Guess: with min_tombstones_for_range_conversion or memtable_op_scan_flush_trigger, a seek to the head of a queue no longer slows down
-# with the keys that were deleted before.
-# Seen, over 2,000 jobs: by default and with the flush trigger, the seeks visit 1,999,000 deleted keys. With the conversion, the counter
-# falls to 16,984, but the CPU time only from 1.2 s to 0.8 s.
-# Seeking from the last deleted key visits 1,999, and takes 0.04 s.
-# Why it matters: the cost of each job grows with the number of jobs since the last compaction. The application must remember the head.
-# Source: facebook/rocksdb#5265 describes the slow seeks.
-set -euo pipefail
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
-cat >finding.csproj <<'CSPROJ'
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup>
-    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
-  </PropertyGroup>
-  <ItemGroup><PackageReference Include="RocksDB" Version="[11.12.0.7641]" /></ItemGroup>
-</Project>
-CSPROJ
-cat >Program.cs <<'CSHARP'
+# Workaround: the class in src/AkkaRaft.Storage.RocksDb/EmptyRanges.cs. Set the option that now helps instead.
+source "$(dirname "$0")/common.sh"
+
+build RocksDB <<'CSHARP'
 using System.Runtime.InteropServices;
 using RocksDbSharp;
 
@@ -55,8 +41,14 @@ static void Run(string name, string setting, bool remembersHead)
     GC.KeepAlive(options);
 }
 CSHARP
-dotnet build -o program -nologo -v quiet >/dev/null
-seen=$(program/finding)
-echo "$seen"
+run | tee measured
 awk '{ keys[$1] = $2; cpu[$1] = $4 }
-     END { exit !(keys["flush"] > 1500000 && keys["conversion"] < 100000 && cpu["conversion"] > 4 * cpu["remembered"]) }' <<<"$seen"
+     END {
+         print "a remembered head visits few keys: " (keys["remembered"] < 10000 ? "True" : "False")
+         isSlow = keys["default"] > 100000 && keys["flush"] > 100000 && cpu["conversion"] > 4 * cpu["remembered"]
+         print "slow with each option: " (isSlow ? "True" : "False")
+     }' measured >seen
+expect <<'EXPECTED'
+control  a remembered head visits few keys: True
+surprise slow with each option: True
+EXPECTED
