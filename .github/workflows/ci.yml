@@ -21,7 +21,7 @@ jobs:
       image: debian:trixie
       options: --init --privileged
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates curl git libicu-dev
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libicu-dev
       - uses: actions/checkout@v4
         with:
           # MinVer needs the tags and the history.
@@ -30,6 +30,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: failure()
