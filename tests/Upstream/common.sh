@@ -22,7 +22,7 @@ finish() {
             exit 0
             ;;
         gone)
-            echo "FIXED UPSTREAM: the surprise of ${script##*/} is gone. Delete the script with its workaround."
+            echo "FIXED UPSTREAM: the surprise of ${script##*/} is gone. Delete the script, and what it names below."
             sed -n '/^# Workaround:/,/^[^#]/s/^# \(.*\)/\1/p' "$script"
             exit 1
             ;;
