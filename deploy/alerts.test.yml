@@ -81,3 +81,65 @@ tests:
           - { labels: '{alertname="AkkaRaftRegionKeepsMoving"}', value: 1 }
           - { labels: '{alertname="AkkaRaftRegionLeaderChanges"}', value: 1 }
           - { labels: '{alertname="AkkaRaftRegionRestarts"}', value: 1 }
+  - name: A busy server whose problems pass quickly raises no alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="akkaraft", instance="a"}', values: 1+0x4 0 1+0x20 }
+      - { series: 'raft_server_term{instance="a"}', values: 1+0x25 }
+      - { series: 'raft_leader_known{instance="a"}', values: 1+0x4 0 1+0x20 }
+      - { series: 'raft_server_problem{instance="a", raft_problem_kind="apply_lagging"}', values: 0+0x4 1 0+0x20 }
+      - { series: 'raft_server_problem{instance="a", raft_problem_kind="event_handler_lags"}', values: 0+0x2 1+0x3 0+0x20 }
+      - { series: 'raft_journal_write_stalls_total{instance="a"}', values: 1+0x25 }
+      - { series: 'raft_journal_write_duration_seconds_bucket{instance="a", le="0.1"}', values: 0+100x25 }
+      - { series: 'raft_journal_write_duration_seconds_bucket{instance="a", le="+Inf"}', values: 0+100x25 }
+      - { series: 'raft_proposal_commit_duration_seconds_bucket{instance="a", le="0.5"}', values: 0+100x25 }
+      - { series: 'raft_proposal_commit_duration_seconds_bucket{instance="a", le="+Inf"}', values: 0+100x25 }
+      - { series: 'raft_peer_backlog{instance="a"}', values: 10000+0x25 }
+      - { series: 'raft_apply_backlog{instance="a"}', values: 10000+0x25 }
+      - { series: 'raft_state_failed_index{instance="a"}', values: 0+0x25 }
+      - { series: 'raft_state_diverged_index{instance="a"}', values: 0+0x25 }
+      - { series: 'raft_commands_failed_total{instance="a"}', values: 1+0x25 }
+      - { series: 'raft_proposals_rejected_total{instance="a", raft_rejection_reason="invalid_command"}', values: 0+600x25 }
+    promql_expr_test:
+      - expr: count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples: []
+  - name: A server in trouble, and a node that does not answer
+    interval: 1m
+    input_series:
+      - { series: 'up{job="akkaraft", instance="a"}', values: 1+0x25 }
+      - { series: 'up{job="akkaraft", instance="b"}', values: 0+0x25 }
+      - { series: 'raft_server_term{instance="a"}', values: 1+0x25 }
+      - { series: 'raft_leader_known{instance="a"}', values: 0+0x25 }
+      - { series: 'raft_server_problem{instance="a", raft_problem_kind="apply_lagging"}', values: 1+0x25 }
+      - { series: 'raft_server_problem{instance="a", raft_problem_kind="event_handler_lags"}', values: 1+0x25 }
+      - { series: 'raft_journal_write_stalls_total{instance="a"}', values: 0+1x25 }
+      - { series: 'raft_journal_write_duration_seconds_bucket{instance="a", le="0.1"}', values: 0+50x25 }
+      - { series: 'raft_journal_write_duration_seconds_bucket{instance="a", le="1"}', values: 0+100x25 }
+      - { series: 'raft_journal_write_duration_seconds_bucket{instance="a", le="+Inf"}', values: 0+100x25 }
+      - { series: 'raft_proposal_commit_duration_seconds_bucket{instance="a", le="0.5"}', values: 0+50x25 }
+      - { series: 'raft_proposal_commit_duration_seconds_bucket{instance="a", le="1"}', values: 0+100x25 }
+      - { series: 'raft_proposal_commit_duration_seconds_bucket{instance="a", le="+Inf"}', values: 0+100x25 }
+      - { series: 'raft_peer_backlog{instance="a"}', values: 10001+0x25 }
+      - { series: 'raft_apply_backlog{instance="a"}', values: 10001+0x25 }
+      - { series: 'raft_state_failed_index{instance="a"}', values: 42+0x25 }
+      - { series: 'raft_state_diverged_index{instance="a"}', values: 42+0x25 }
+      - { series: 'raft_commands_failed_total{instance="a"}', values: 0+1x25 }
+      - { series: 'raft_proposals_rejected_total{instance="a", raft_rejection_reason="overloaded"}', values: 0+600x25 }
+    promql_expr_test:
+      - expr: count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="AkkaRaftNodeUnreachable"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftNoLeader"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftServerUnhealthy"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftServerWarns"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftWriteStalled"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftSlowWrites"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftSlowCommits"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftFollowerBehind"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftStateMachineHalted"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftCommandsFail"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftStatesDiverged"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftApplyBehind"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftProposalsRejected"}', value: 1 }
