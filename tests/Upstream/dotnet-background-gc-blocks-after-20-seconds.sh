@@ -2,7 +2,7 @@
 # .NET's workstation collector: a background collection that follows 20 seconds without one sometimes blocks all threads. The thread ".NET
 # BGC" has ended by then, and the collection does not wait for the new one (dotnet/runtime#13238).
 #
-# It is a race that hits a few processes in a hundred, so this script tries up to 240.
+# It is a race. On one core it hits about one process in six, and this script tries up to 240.
 #
 # Workaround: the class in src/AkkaRaft/Diagnostics/BackgroundGcKeeper.cs. Check that the runtime has dotnet/runtime#119383 before you
 # delete it.
@@ -42,6 +42,8 @@ round() {
     done
 }
 
+core=$(awk '/^Cpus_allowed_list/ { print $2 + 0 }' /proc/self/status)
+taskset --cpu-list --pid "$core" $$ >/dev/null
 round 2 >soon
 for _ in {1..6}; do
     round 22 >>late
