@@ -2,7 +2,7 @@
 # Akka.Persistence: a graceful stop drops the PersistAsync events that the actor has not yet handed to its journal, and still reports
 # success. No handler, dead letter or log entry shows the loss.
 #
-# Workaround: src/AkkaRaft/Server/RaftActor.cs stops only when its journal has no pending writes.
+# Workaround: src/AkkaRaft/Server/ServerStop.cs stops only when its journal has no pending writes.
 source "$(dirname "$0")/common.sh"
 
 build Akka Akka.Persistence <<'CSHARP'

@@ -6,7 +6,8 @@ namespace AkkaRaft.Server;
 
 /// <summary>
 /// Takes a server through a graceful shutdown: it follows the protocol's <see cref="StopPhase"/>, closes the server to clients, and tells
-/// the supervisor when nothing is left to write. Stopping a persistent actor at once would discard its queued writes.
+/// the supervisor when nothing is left to write. Stopping a persistent actor at once would discard its queued writes
+/// (tests/Upstream/akka-persistence-stop-drops-persistasync.sh).
 /// </summary>
 internal sealed class ServerStop(
     IActorContext context, ProtocolOptions options, ServerContext server, IProtocolStepper protocol, RequestPipeline requests,
