@@ -10,13 +10,9 @@ namespace AkkaRaft.Core.Leader;
 /// transfer that it was asked for, the leader puts its digest into the log, so that a successor with another state halts.
 /// </remarks>
 internal sealed class LeadershipTransfers(
-    ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak,
+    ServerState state, ProgressTracker progress, Replicator replicator, TransferTargets targets, FailureStreak streak,
     IHandoverDigest comparisons)
 {
-    private readonly TimeSpan _electedAt = state.RunningTime;
-    private TimeSpan _since = state.Now;
-    private TimeSpan _nextAttemptIfUnhealthy;
-
     /// <summary>The request that waits for the digest, or null. Proposals are not held back for it.</summary>
     private TransferLeadership? _waiting;
 
@@ -26,19 +22,14 @@ internal sealed class LeadershipTransfers(
 
     public bool HasSentTimeoutNow { get; private set; }
 
-    /// <summary>Whether other voters respond, and none of them would do better than this unhealthy leader.</summary>
-    public bool AreAllFollowersWorse =>
-        RespondingVoters().Any() && !RespondingVoters().Any(peer => state.Health.IsWorseThan(peer.Contact.HealthLevel));
-
-    /// <summary>Whether an automatic transfer may start now. Attempts are rate-limited, because each one delays proposals.</summary>
-    private bool MayBeginUnasked => !IsInProgress && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
-        && state.Now - _since >= 10 * state.Options.ElectionTimeoutMax;
+    /// <summary>When the latest transfer began. Before the first one, it is when this leader was elected.</summary>
+    public TimeSpan LastBeganAt { get; private set; } = state.Now;
 
     /// <param name="transfer">The request.</param>
     /// <param name="isRecorded">Whether the leader has just recorded its digest, or has tried to.</param>
     public void OnRequest(TransferLeadership transfer, bool isRecorded = false)
     {
-        var target = transfer.Target ?? PreferredTarget()?.Id;
+        var target = transfer.Target ?? targets.Preferred()?.Id;
         if (target == state.Id)
         {
             // The target is already the leader, so the transfer succeeds at once.
@@ -116,7 +107,7 @@ internal sealed class LeadershipTransfers(
     public void Begin(ServerId target, IRequest? request, bool isOptional = false)
     {
         Current = new LeadershipTransfer(state, target, request) { IsOptional = isOptional };
-        _since = state.Now;
+        LastBeganAt = state.Now;
 
         // Other code may give other results for the last few commands too. Those are checked only if no further ones are let in.
         Current.AwaitsDigest = progress.Of(target) is { Contact.HasOtherBuild: true } && comparisons.IsQuick;
@@ -175,84 +166,4 @@ internal sealed class LeadershipTransfers(
     /// </summary>
     private bool IsUnwanted(LeadershipTransfer transfer) =>
         transfer is { IsOptional: true, IsAsked: false } && progress.Of(transfer.Target) is { Contact.HasOtherBuild: true };
-
-    private Progress? PreferredTarget() => PossibleLeaders()
-        .OrderBy(peer => peer.Contact.HasOtherBuild)
-        .ThenBy(peer => peer.Contact.HealthLevel)
-        .ThenByDescending(peer => peer.Contact.Priority)
-        .ThenByDescending(peer => peer.MatchIndex)
-        .ThenBy(peer => state.RankOf(peer.Id))
-        .FirstOrDefault();
-
-    /// <summary>The voter most likely to win an immediate election.</summary>
-    public ServerId? Successor() => PossibleLeaders()
-        .Where(peer => peer.MatchIndex >= state.Commits.CommitIndex)
-        .OrderByDescending(peer => peer.MatchIndex)
-        .ThenBy(peer => peer.Contact.HasOtherBuild)
-        .ThenBy(peer => peer.Contact.HealthLevel)
-        .ThenByDescending(peer => peer.Contact.Priority)
-        .FirstOrDefault()?.Id;
-
-    /// <summary>Hands over to a voter that has caught up, if it has a higher priority or all commands fail here.</summary>
-    public void BeginIfAnotherIsPreferred()
-    {
-        if (MayBeginUnasked && PreferredTarget() is { Contact: { HealthLevel: HealthLevel.Healthy, HasOtherBuild: false } } best
-            && best.MatchIndex >= state.Commits.CommitIndex && IsPreferred(best))
-        {
-            Begin(best.Id, null);
-        }
-    }
-
-    /// <summary>Hands over if this leader is unhealthy and a follower would do better.</summary>
-    public void BeginIfUnhealthy()
-    {
-        if (state.Health.IsHealthy || Current is not null || state.Now < _nextAttemptIfUnhealthy)
-        {
-            return;
-        }
-
-        if (PreferredTarget() is { } best && state.Health.IsWorseThan(best.Contact.HealthLevel) && !WouldAnyLeaderLag())
-        {
-            // An attempt holds proposals back for up to one election timeout. If it fails, leave as much time for them.
-            _nextAttemptIfUnhealthy = state.Now + (2 * state.Options.ElectionTimeoutMax);
-            Begin(best.Id, null);
-        }
-    }
-
-    public void TransferBecauseSnapshotIsDamaged()
-    {
-        if (MayBeginUnasked && progress.Peers.Any(peer => peer.NextIndex <= state.Log.LastIncludedIndex) && Successor() is { } successor)
-        {
-            Begin(successor, null);
-        }
-    }
-
-    private bool IsPreferred(Progress peer) => streak.IsLong || (peer.Contact.Priority > state.Options.Priority && !streak.IsInLog);
-
-    /// <summary>
-    /// Whether this leader lags only because of one slow call, a rebuild, or an entry that its predecessor has not finished either.
-    /// </summary>
-    /// <remarks>
-    /// The followers look healthy because they wait. The leadership would go from one to the next, and each would start over.
-    /// </remarks>
-    private bool WouldAnyLeaderLag()
-    {
-        var backlog = state.Commits.Backlog;
-        var entry = state.Commits.LastApplied.Next;
-
-        // A leader that hangs may be elected again. It has then begun the entry before this term.
-        var beganInThisTerm = state.RunningTime - backlog.Delay >= _electedAt;
-        var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex && beganInThisTerm;
-        var hangs = backlog.Delay >= state.Options.HangTimeout;
-        return state.Health.Reasons == UnhealthyReasons.ApplyLagging
-            && (backlog.IsExplainedByOneCall || state.Health.IsRebuilding || (isInherited && !hangs));
-    }
-
-    private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>
-        state.Configuration.Voters.Contains(peer.Id)
-        && peer.Contact.HasAnswered
-        && state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin);
-
-    private IEnumerable<Progress> PossibleLeaders() => RespondingVoters().Where(peer =>
-        peer.Contact.Priority >= 0 && peer.Contact.HealthLevel != HealthLevel.Unhealthy && peer.State == ProgressState.Replicate);
 }

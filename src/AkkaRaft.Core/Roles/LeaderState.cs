@@ -22,7 +22,9 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private readonly Replicator _replicator;
     private readonly ProposalTracker _proposals;
     private readonly LeaderReads _reads;
+    private readonly TransferTargets _targets;
     private readonly LeadershipTransfers _transfers;
+    private readonly AutomaticTransfers _automaticTransfers;
     private readonly MembershipChanges _membership;
     private readonly LeaderSleep _sleep;
     private readonly FailedCommands _failedCommands;
@@ -42,7 +44,9 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _streak = new FailureStreak(state);
         _comparisons = new Comparisons(state, Followers, keeper, TryAppendForComparison);
         _resyncs = new Resyncs(state, keeper, Followers, _snapshots);
-        _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals, _streak, _comparisons);
+        _targets = new TransferTargets(state, Followers);
+        _transfers = new LeadershipTransfers(state, Followers, _replicator, _targets, _streak, _comparisons);
+        _automaticTransfers = new AutomaticTransfers(state, Followers, _proposals, _streak, _targets, _transfers);
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
         _sleep = new LeaderSleep(state, Followers, _replicator, _transfers, _reads);
@@ -74,7 +78,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     /// Whether this leader must step down because its journal has stalled. It stays if all followers are in trouble too: the next leader
     /// would stall in the same way, and the elections would leave no time to commit anything.
     /// </summary>
-    public bool MustYieldToStall => State.Writes.HasStalled && !_transfers.AreAllFollowersWorse;
+    public bool MustYieldToStall => State.Writes.HasStalled && !_targets.AreAllFollowersWorse;
 
     /// <summary>
     /// Whether this leader is being removed. Before its successor skips an inherited command that throws, it must ask this leader whether
@@ -167,13 +171,13 @@ internal sealed class LeaderState : RoleState, IOwnEntries
                 _streak.OnFailed();
                 break;
             case DiskSpaceChanged:
-                _transfers.BeginIfUnhealthy();
+                _automaticTransfers.BeginIfUnhealthy();
                 break;
             case SnapshotUnreadable unreadable:
                 _replicator.CancelInstalls(unreadable.Snapshot);
                 break;
             case SnapshotFailed when _keeper.LastIsUnreadable && _keeper.LastReadable is null:
-                _transfers.TransferBecauseSnapshotIsDamaged();
+                _automaticTransfers.BeginBecauseSnapshotIsDamaged();
                 break;
             default:
                 base.Handle(input);
@@ -321,7 +325,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     public void TransferForStop() =>
         _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true), isRecorded: true);
 
-    public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
+    public void HandOver() => _transfers.AskToCampaign(_targets.Successor());
 
     /// <summary>
     /// Handles a read. Once this leader has sent TimeoutNow, it stops using its lease for the rest of the term, because that message could
@@ -348,8 +352,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         AppendConfiguration(_membership.Readmission(), null);
-        _transfers.BeginIfUnhealthy();
-        _transfers.BeginIfAnotherIsPreferred();
+        _automaticTransfers.BeginIfUnhealthy();
+        _automaticTransfers.BeginIfAnotherIsPreferred();
         _resyncs.Review();
     }
 

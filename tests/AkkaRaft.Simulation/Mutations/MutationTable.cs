@@ -91,10 +91,10 @@ internal static class MutationTable
         CoreMutation.VoteAfterCut => [new("Identity/RestartGuard.cs", "HasCutWrite = started.HasCutWrite;", "")],
 
         // Health
-        CoreMutation.HandOverAfterOneCall => [new("Leader/LeadershipTransfers.cs", "backlog.IsExplainedByOneCall || ", "")],
+        CoreMutation.HandOverAfterOneCall => [new("Leader/AutomaticTransfers.cs", "backlog.IsExplainedByOneCall || ", "")],
         CoreMutation.DiscardLateVotes => [new("Engine/RaftServer.cs", "? last.Votes : []", "? [] : []")],
         CoreMutation.UnhealthyLeaderStays =>
-            [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
+            [new("Leader/AutomaticTransfers.cs", "state.Health.IsHealthy || transfers.Current is not null", "true")],
         CoreMutation.UnhealthyFollowerTakesOver =>
             [new("Engine/HealthMonitor.cs", "if (!IsHealthy && !OnlyWaitsForDecision)", "if (false)")],
         CoreMutation.HandOverToEquallySlow => [new("Engine/HealthMonitor.cs", "IsDraining || wasSlow", "IsDraining")],
