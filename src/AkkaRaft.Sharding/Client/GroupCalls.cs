@@ -98,7 +98,7 @@ internal sealed class GroupCalls : IServerView
         Calls.OpenSessionIfNeeded();
         var target = LeaderNode ?? Guess();
         List<ClientRequest> forLeader = [];
-        Calls.Waiting.RemoveAll(call => call.IsDone || TrySend(call, target, now, forLeader));
+        Calls.SendWaiting(call => TrySend(call, target, now, forLeader));
         if (forLeader.Count > 0)
         {
             _target = target;
@@ -132,7 +132,7 @@ internal sealed class GroupCalls : IServerView
     {
         foreach (var answer in answers.Items)
         {
-            var isFromLeader = answer is ResultAnswer && Calls.Sent.TryGetValue(answer.Id, out var call) && call.NeedsLeader;
+            var isFromLeader = answer is ResultAnswer && Calls.IsForLeader(answer.Id);
             if (isFromLeader && (Leader.Path is null || Leader.Term < answers.Term))
             {
                 Leader.Learn(answers.Server, answers.Term, answers.Server, answers.Server.Value, []);
@@ -146,7 +146,7 @@ internal sealed class GroupCalls : IServerView
     public void OnLeader(ServerId replica, Term term, ServerId leader)
     {
         Leader.Learn(replica, term, leader, leader.Value, []);
-        Calls.Waiting.ForEach(call => call.Backoff = default);
+        Calls.EndBackoffs();
     }
 
     /// <summary>

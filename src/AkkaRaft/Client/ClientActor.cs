@@ -133,13 +133,13 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             _calls.OpenSessionIfNeeded();
         }
-        else if (_contacts.WhyNobody is not null || _calls.Waiting.Exists(call => call.NeedsLeader))
+        else if (_contacts.WhyNobody is not null || _calls.WaitsForLeader)
         {
             Probe();
         }
 
         Dictionary<ServerTarget, List<ClientRequest>> batches = [];
-        _calls.Waiting.RemoveAll(call => call.IsDone || TrySend(call, mayAskLeader, now, batches));
+        _calls.SendWaiting(call => TrySend(call, mayAskLeader, now, batches));
         foreach (var (server, requests) in batches)
         {
             foreach (var message in ClientMessage.Split(requests, _settings.MaxBatchBytes, _contacts.ClusterId, Leader.History))
@@ -246,7 +246,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
                 // Only a status says enough to choose between histories.
                 Probe();
             }
-            else if (Leader.LacksStatus && _calls.Sent.Values.FirstOrDefault()?.Attempt.SentTo is { } reader)
+            else if (Leader.LacksStatus && _calls.Sent.FirstOrDefault()?.Attempt.SentTo is { } reader)
             {
                 // Local reads need no probe. But the client must know where its history comes from before that is gone.
                 _contacts.Send(reader, new GetStatus(), _lastAnswer);
@@ -330,7 +330,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             _lastAnswer = now;
         }
 
-        foreach (var call in _calls.Sent.Values.Where(call => call.Attempt.Leader == status.Server && status.DownReason is null))
+        foreach (var call in _calls.Sent.Where(call => call.Attempt.Leader == status.Server && status.DownReason is null))
         {
             call.ProbedAt = null;
         }
@@ -382,8 +382,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
         var isProbeOld = HasPassed(Timeout, since: _lastProbe);
-        if (IsLeaderUnresponsive(now) || Leader.IsInDoubt || _calls.Sent.Values.Any(DependsOnFormerLeader)
-            || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
+        if (IsLeaderUnresponsive(now) || Leader.IsInDoubt || _calls.Sent.Any(DependsOnFormerLeader)
+            || _calls.Sent.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
             Probe();
         }
@@ -395,7 +395,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         // A living server has answered a check by now. It keeps the reads that it has, but later ones try another server.
         _calls.Abandon(call => IsSlowLocalRead(call, now) && HasPassed(Timeout, since: _contacts.HeardAt(call.Attempt.SentTo!)));
-        if (_calls.Sent.Values.FirstOrDefault(call => IsSlowLocalRead(call, now)) is { } slow)
+        if (_calls.Sent.FirstOrDefault(call => IsSlowLocalRead(call, now)) is { } slow)
         {
             _contacts.StopReadingFrom(slow.Attempt.SentTo!);
         }
@@ -436,7 +436,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             _contacts.AskForStatus(Now, only: _settings.AsksOneFirst && _lastProbe is null ? _contacts.First : null);
             _lastProbe = Now;
-            foreach (var call in _calls.Sent.Values)
+            foreach (var call in _calls.Sent)
             {
                 call.ProbedAt ??= _lastProbe;
             }
@@ -485,7 +485,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>Whether the call was sent to the leader before its connection ended.</summary>
     private bool IsCutOff(Call call) => call.Attempt.SentTo is null && call.Attempt.SentAt <= _disconnectedAt;
 
-    private bool IsLeaderUnresponsive(TimeSpan now) => now - _lastAnswer >= _settings.ProbeInterval && _calls.Sent.Values.Any(
+    private bool IsLeaderUnresponsive(TimeSpan now) => now - _lastAnswer >= _settings.ProbeInterval && _calls.Sent.Any(
         call => call is { Attempt.SentTo: null, WaitsAtServer: false } && now - call.Attempt.SentAt >= _settings.ProbeInterval);
 
     private readonly record struct LeaderAnswer(IActorRef Server, ServerId Id, Term Term, TimeSpan At);

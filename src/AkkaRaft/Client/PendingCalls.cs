@@ -7,8 +7,8 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.Client;
 
 /// <summary>Holds a client's calls until they end, and decides whether a call succeeds, fails or is sent again.</summary>
-/// <remarks>A command or a query waits in <see cref="Queued"/> for room, and then in <see cref="Waiting"/> for a server.</remarks>
-internal sealed class PendingCalls(RaftClientSettings settings, IServerView contacts, Func<TimeSpan> clock)
+/// <remarks>A command or a query waits in a queue for room, and then in <see cref="Waiting"/> for a server.</remarks>
+internal sealed class PendingCalls
 {
     private const double MinBackoffMilliseconds = 20;
     private const double MaxBackoffMilliseconds = 500;
@@ -25,33 +25,48 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>How long a call goes unanswered before the client asks whether its server has it. That costs a few bytes.</summary>
     private static readonly TimeSpan OverdueAfter = TimeSpan.FromMilliseconds(500);
 
-    // Local reads may go to a follower. Its frames differ from the leader's while an operator raises them on one server at a time.
-    private readonly KnownFrameSize _leaderFrames = new(settings);
-    private readonly KnownFrameSize _localFrames = new(settings);
+    private readonly RaftClientSettings _settings;
+    private readonly IServerView _contacts;
+    private readonly Func<TimeSpan> _clock;
+    private readonly SessionKeeper _session;
+    private readonly FrameCheck _frames;
+    private readonly CallFailures _failures;
 
-    private ClientSession? _session;
-    private Call? _opening;
-    private Rejection? _openingRejection;
-    private Call? _frameProbe;
+    private readonly FlowControl<Call> _queued;
+    private readonly List<Call> _waiting = [];
+    private readonly Dictionary<long, Call> _sent = [];
     private int _shed;
 
-    public List<Call> Waiting { get; } = [];
+    public PendingCalls(RaftClientSettings settings, IServerView contacts, Func<TimeSpan> clock)
+    {
+        _settings = settings;
+        _contacts = contacts;
+        _clock = clock;
+        _session = new SessionKeeper(settings);
+        _frames = new FrameCheck(settings);
+        _failures = new CallFailures(contacts, _session, _frames, clock);
+        _queued = new FlowControl<Call>(settings.MaxQueuedBytes, OnDropped);
+    }
 
-    public Dictionary<long, Call> Sent { get; } = [];
+    public IReadOnlyList<Call> Waiting => _waiting;
 
-    public int Count => Queued.Count + Waiting.Count + Sent.Count;
+    /// <summary>The calls whose latest attempt has no final answer yet.</summary>
+    public Dictionary<long, Call>.ValueCollection Sent => _sent.Values;
 
-    public bool NeedsLeader => Waiting.Concat(Sent.Values).Any(call => call.NeedsLeader);
+    public int Count => _queued.Count + _waiting.Count + _sent.Count;
+
+    public bool NeedsLeader => _waiting.Concat(_sent.Values).Any(call => call.NeedsLeader);
+
+    /// <summary>Whether a call waits to be sent to the leader.</summary>
+    public bool WaitsForLeader => _waiting.Exists(call => call.NeedsLeader);
 
     /// <summary>The id of the latest attempt.</summary>
     public long LastId { get; set; }
 
-    public SessionId? Session => _session?.Id;
+    public SessionId? Session => _session.Id;
 
-    /// <summary>The last token that the leader has accepted. It serves to close the session.</summary>
-    public Secret LastToken { get; private set; }
-
-    private FlowControl<Call> Queued => field ??= new(settings.MaxQueuedBytes, OnDropped);
+    /// <inheritdoc cref="SessionKeeper.LastToken" />
+    public Secret LastToken => _session.LastToken;
 
     /// <summary>Returns the messages that ask a server whether it has these calls, and tell it which of them are canceled.</summary>
     public static IEnumerable<ClientMessage> ChecksOf(IEnumerable<Call> overdue) =>
@@ -63,33 +78,33 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void Add(Call call)
     {
-        call.AskedAt = clock();
-        call.Deadline = call.AskedAt + (call.Timeout ?? settings.Timeout);
+        call.AskedAt = _clock();
+        call.Deadline = call.AskedAt + (call.Timeout ?? _settings.Timeout);
 
         // A remote server could not read such a request, and would drop the other requests of its message too.
         if (RequestRanges.WhyNotStorable(call.Request) is { } why)
         {
-            Fail(call, Rejection.Of(RejectionReason.InvalidChange, why) with { Explanation = why });
+            _failures.FailNotStorable(call, why);
             return;
         }
 
         if (call.Payload is not null)
         {
-            call.Queue = Queued.QueueOf(call.Request, call.NeedsLeader ? null : call.ContactPath);
+            call.Queue = _queued.QueueOf(call.Request, call.NeedsLeader ? null : call.ContactPath);
         }
 
         // Only the call's own queue counts, so a flood of commands leaves room for queries, renewals and an operator's requests.
-        var isExempt = call.IsOpening || call == _frameProbe || call.Request is ServerRequest;
-        if (!isExempt && (call.Queue?.Count ?? 0) + Waiting.Count + Sent.Count >= settings.MaxPendingRequests)
+        var isExempt = call.IsOpening || _frames.IsProbe(call) || call.Request is ServerRequest;
+        if (!isExempt && (call.Queue?.Count ?? 0) + _waiting.Count + _sent.Count >= _settings.MaxPendingRequests)
         {
-            Reject(call, $"this client already has {settings.MaxPendingRequests} pending requests. "
+            Reject(call, $"this client already has {_settings.MaxPendingRequests} pending requests. "
                 + "Reduce the load, or raise akka-raft.client.max-pending-requests");
             return;
         }
 
         if (call.Queue is null)
         {
-            Waiting.Add(call);
+            _waiting.Add(call);
             return;
         }
 
@@ -107,12 +122,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public void Reject(Call call, string why)
     {
         _shed++;
-        call.AskedAt = clock();
-        Fail(call, Rejection.Of(RejectionReason.Overloaded).Explain(why));
+        call.AskedAt = _clock();
+        _failures.FailOverloaded(call, why);
     }
 
     /// <summary>Moves the calls that now fit into their windows to <see cref="Waiting"/>.</summary>
-    public void StartQueued(TimeSpan now) => Queued.StartInto(Waiting, now);
+    public void StartQueued(TimeSpan now) => _queued.StartInto(_waiting, now);
 
     /// <summary>Returns a message that tells the leader how many calls were rejected here since the last one, or null.</summary>
     public ClientMessage? TakeShedReport()
@@ -124,59 +139,70 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void OpenSessionIfNeeded()
     {
-        if (_session is null && _opening is not { IsDone: false } && Waiting.Find(AwaitsSession) is { } first)
+        if (_session.MayOpen && _waiting.Find(_session.IsAwaitedBy) is { } first)
         {
-            _opening = new Call(new ProposeRequest(new OpenSession(settings.SessionTimeout)) { Token = first.Token });
-            Add(_opening);
+            Add(_session.BeginOpening(first.Token));
         }
     }
 
-    /// <summary>If a call seems too large, sends an empty read to the same server. Its answer says what that server takes now.</summary>
+    /// <summary>If a call seems too large, asks its server what it takes now.</summary>
     public void ProbeFrameIfNeeded()
     {
-        if (_frameProbe is not { IsDone: false } && Waiting.Find(AwaitsFrameSize) is { } large)
+        if (!_frames.IsProbing && _waiting.Find(_frames.IsAwaitedBy) is { } large)
         {
-            _frameProbe = new Call(new QueryRequest(Query: null, large.NeedsLeader ? Consistency.Linearizable : Consistency.Local));
-            Add(_frameProbe);
+            Add(_frames.BeginProbe(large));
         }
     }
+
+    /// <summary>Offers each waiting call to the sender in turn. Those for which it returns false keep waiting, in their order.</summary>
+    public void SendWaiting(Predicate<Call> trySend)
+    {
+        // RemoveAll would allocate a closure around the sender's for each batch.
+        var kept = 0;
+        for (var next = 0; next < _waiting.Count; next++)
+        {
+            var call = _waiting[next];
+            if (!call.IsDone && !trySend(call))
+            {
+                _waiting[kept] = call;
+                kept++;
+            }
+        }
+
+        _waiting.RemoveRange(kept, _waiting.Count - kept);
+    }
+
+    /// <summary>Lets the waiting calls go at once, and resets their delays.</summary>
+    public void EndBackoffs() => _waiting.ForEach(call => call.Backoff = default);
+
+    /// <summary>Whether an answer with this id belongs to a call that only a leader can serve.</summary>
+    public bool IsForLeader(long id) => _sent.TryGetValue(id, out var call) && call.NeedsLeader;
 
     /// <summary>
     /// Assigns a command its sequence number. Returns false if no session is open yet, if the session is full, or if the call is too large.
     /// </summary>
     public bool TryPrepare(Call call)
     {
-        if (AwaitsFrameSize(call))
+        if (_frames.IsAwaitedBy(call))
         {
             return false;
         }
 
         // The server would close the connection at each attempt, and all other calls would suffer too.
-        var frames = FramesFor(call);
-        if (frames.IsExceededBy(call))
+        if (_frames.SizeFor(call).IsExceededBy(call))
         {
-            var why = $"it has {call.Payload!.Data.Length} bytes, but the servers take only "
-                + $"{frames.MaxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers";
-            Fail(call, Rejection.Of(RejectionReason.TooLarge).Explain(why));
+            _failures.FailTooLarge(call);
             return false;
         }
 
-        if (NeedsSession(call) && _session is { HasRoom: true })
-        {
-            call.InSession = new SessionSlot(_session, _session.Next());
-
-            // An answer to an attempt in another session must not complete this one.
-            call.Id = 0;
-        }
-
-        return !NeedsSession(call);
+        return _session.TryAdmit(call);
     }
 
     /// <summary>Records that a call is sent to a path, or to the leader if the path is null. Returns the request to send.</summary>
     public ClientRequest BeginAttempt(Call call, TimeSpan now, string? path)
     {
         // Keep the id if a late answer to an earlier attempt can still complete the call. A former leader may be wrong by now.
-        var isSameServer = call.Attempt.Term == contacts.Leader.Term && call.Attempt.SentTo == path;
+        var isSameServer = call.Attempt.Term == _contacts.Leader.Term && call.Attempt.SentTo == path;
         var keepsId = call.Id != 0 && (call.Request is ServerRequest || (call.IsRepeatable && isSameServer));
         if (!keepsId)
         {
@@ -184,8 +210,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             call.Id = LastId;
         }
 
-        call.BeginAttempt(now, path, contacts.Leader);
-        Sent.Add(call.Id, call);
+        call.BeginAttempt(now, path, _contacts.Leader);
+        _sent.Add(call.Id, call);
         return RequestOf(call, now);
     }
 
@@ -197,7 +223,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public List<Call> TakeOverdue(TimeSpan now)
     {
         Abandon(call => call.Payload is null && IsOverdue(call, now));
-        var overdue = Sent.Values.Where(call => IsOverdue(call, now) || IsNewlyCanceled(call)).ToList();
+        var overdue = _sent.Values.Where(call => IsOverdue(call, now) || IsNewlyCanceled(call)).ToList();
         foreach (var call in overdue)
         {
             call.CheckedAt = now;
@@ -209,7 +235,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void OnAnswer(Answers answers, Answer answer, TimeSpan now)
     {
-        if (!Sent.Remove(answer.Id, out var call))
+        if (!_sent.Remove(answer.Id, out var call))
         {
             return;
         }
@@ -224,49 +250,34 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         switch (answer)
         {
             case ResultAnswer { Index.Value: 0, Result: { } rejection } when call.Request is ProposeRequest:
-                OnCallerRefused(call, new CallResult(LogIndex.Zero, rejection, DiagnosticsOf(call)));
+                OnCallerRefused(call, new CallResult(LogIndex.Zero, rejection, _failures.DiagnosticsOf(call)));
                 break;
             case ResultAnswer result:
                 var diagnostics = new RequestDiagnostics(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
                 call.Succeed(new CallResult(result.Index, result.Result, diagnostics));
-                if (call is { IsCommand: true, IsLogin: false })
-                {
-                    LastToken = call.Token;
-                }
-
-                // An entry that an operator has skipped opens no session. The client then asks for another one.
-                if (call == _opening && result.OpenedSession is { } opened)
-                {
-                    _session = new ClientSession(opened);
-                    LastToken = call.Request.Token;
-                    _opening = null;
-                    _openingRejection = null;
-                }
-
+                _session.OnResult(call, result);
                 break;
             case WaitingAnswer waiting:
                 call.WaitsAtServer = true;
                 if (call.WaitingSince is null)
                 {
                     call.WaitingSince = now;
-                    call.Deadline = now + waiting.AtMost + settings.Timeout;
+                    call.Deadline = now + waiting.AtMost + _settings.Timeout;
                 }
 
-                Sent.Add(call.Id, call);
+                _sent.Add(call.Id, call);
                 break;
             case LostAnswer when call.CheckedAt is null || call.WaitsAtServer:
                 // This refers to an earlier attempt, or to a blocking query that has begun to wait since the check.
-                Sent.Add(call.Id, call);
+                _sent.Add(call.Id, call);
                 break;
             case LostAnswer:
                 call.Losses++;
                 call.MayBeInLog = call.IsCommand;
-                Waiting.Add(call);
+                _waiting.Add(call);
                 break;
             case NoResultAnswer none:
-                call.Fail(call.Request is QueryRequest
-                    ? new QueryFailedException(none.Why, DiagnosticsOf(call)) { TimedOut = none.TimedOut, IsFinal = !none.TimedOut }
-                    : new ResultUnavailableException(none.Index, none.Why, DiagnosticsOf(call)));
+                _failures.FailWithoutResult(call, none);
                 break;
             case FailureAnswer failure:
                 OnFailure(answers, call, failure);
@@ -276,15 +287,15 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         // A server that only refers the call to the leader says nothing about the leader's frames.
         if (call.IsDone)
         {
-            FramesFor(call).Learn(answers, now);
+            _frames.SizeFor(call).Learn(answers, now);
         }
     }
 
     public void OnStatus(StatusAnswer answer)
     {
-        if (Sent.Remove(answer.Id, out var call))
+        if (_sent.Remove(answer.Id, out var call))
         {
-            call.Succeed(new CallResult(answer.Status.LastApplied, null, DiagnosticsOf(call), answer));
+            call.Succeed(new CallResult(answer.Status.LastApplied, null, _failures.DiagnosticsOf(call), answer));
         }
     }
 
@@ -293,16 +304,16 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     {
         foreach (var answer in answers)
         {
-            if (Sent.Remove(answer.Id, out var call))
+            if (_sent.Remove(answer.Id, out var call))
             {
                 call.Rejection = Rejection.Of(RejectionReason.WrongCluster).Explain(server);
                 RetryLater(call);
             }
         }
 
-        foreach (var call in Waiting.Where(call => contacts.AreAllForeign && call.Request is not ServerRequest))
+        foreach (var call in _waiting.Where(call => _contacts.AreAllForeign && call.Request is not ServerRequest))
         {
-            Fail(call, Rejection.Of(RejectionReason.WrongCluster).Explain("all contact points belong to another cluster"));
+            _failures.FailAllForeign(call);
         }
     }
 
@@ -311,20 +322,20 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public void OnHistoryLost(string why)
     {
         Abandon(call => call.Request is not ServerRequest);
-        foreach (var call in Waiting.Where(call => call.Request is not ServerRequest))
+        foreach (var call in _waiting.Where(call => call.Request is not ServerRequest))
         {
-            Fail(call, Rejection.Of(RejectionReason.WrongCluster).Explain(why), isFinal: true);
+            _failures.FailHistoryLost(call, why);
         }
 
-        Waiting.RemoveAll(call => call.IsDone);
+        _waiting.RemoveAll(call => call.IsDone);
     }
 
     /// <summary>Stops waiting for answers to the matching calls. Resends each call if that is safe, and fails it otherwise.</summary>
     public void Abandon(Func<Call, bool> isLost)
     {
-        foreach (var call in Sent.Values.Where(isLost))
+        foreach (var call in _sent.Values.Where(isLost))
         {
-            Sent.Remove(call.Id);
+            _sent.Remove(call.Id);
             if (call.IsLate)
             {
                 call.Ticket!.Release();
@@ -332,64 +343,60 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             else if (call.IsRepeatable)
             {
                 call.MayBeInLog = call.IsCommand;
-                Waiting.Add(call);
+                _waiting.Add(call);
             }
             else
             {
-                Fail(call, $"the leader of term {call.Attempt.Term} was replaced before it answered", IndeterminateReason.LeadershipLost);
+                _failures.FailLeaderReplaced(call);
             }
         }
     }
 
     public void Expire(TimeSpan now)
     {
-        Queued.DropLate(now);
+        _queued.DropLate(now);
         Abandon(call => call.IsLate && call.Deadline <= now);
 
         // If a link slows down, the last parts of a large window take long. A download fails only when none arrives.
-        foreach (var part in Sent.Values.Where(call => call.Deadline <= now && call is { IsBackupPart: true, Queue.AnsweredAt: not null }))
+        foreach (var part in _sent.Values.Where(call => call.Deadline <= now && call is { IsBackupPart: true, Queue.AnsweredAt: not null }))
         {
             // Such a link also drops much of the window, and TCP delivers nothing for seconds while it repairs that. After a connection
             // has ended, the part is in a later attempt.
             var answeredAt = part.Queue!.AnsweredAt!.Value;
             var mayBeRecovering = part.Attempt.Count == 1 && now - answeredAt < BackupDownload.MaxStall;
-            part.Deadline = (mayBeRecovering ? now : answeredAt) + settings.Timeout;
+            part.Deadline = (mayBeRecovering ? now : answeredAt) + _settings.Timeout;
         }
 
         // A canceled query that waits at a server could keep its place for minutes.
-        foreach (var call in Sent.Values.Where(call => call.Deadline <= now || call is { WaitsAtServer: true, IsCanceled: true }))
+        foreach (var call in _sent.Values.Where(call => call.Deadline <= now || call is { WaitsAtServer: true, IsCanceled: true }))
         {
             // If the next large command took this one's room, the link's backlog would grow, and all commands would time out.
             if (call is { InSession: not null, Ticket.SizeBytes: >= LargeBytes })
             {
                 call.IsLate = true;
-                call.Deadline += 2 * settings.Timeout;
+                call.Deadline += 2 * _settings.Timeout;
             }
             else
             {
-                Sent.Remove(call.Id);
+                _sent.Remove(call.Id);
             }
 
-            var asked = call.Attempt.SentTo ?? contacts.Leader.Id?.Value ?? "the leader";
-            var silence = call.Request is ServerRequest ? "does not answer" : "did not answer in time";
-            var before = call.Rejection is { } rejection ? $". An earlier attempt was rejected: {rejection.Explanation}" : "";
-            Fail(call, $"{asked} {silence}{before}", IndeterminateReason.TimedOut);
+            _failures.FailUnanswered(call);
         }
 
-        foreach (var call in Waiting.Where(call => call.Deadline <= now))
+        foreach (var call in _waiting.Where(call => call.Deadline <= now))
         {
-            FailUnsent(call);
+            _failures.FailUnsent(call);
         }
 
-        Waiting.RemoveAll(call => call.IsDone);
+        _waiting.RemoveAll(call => call.IsDone);
     }
 
     public void FailAll()
     {
-        foreach (var call in Waiting.Concat(Sent.Values).Concat(Queued.TakeAll()))
+        foreach (var call in _waiting.Concat(_sent.Values).Concat(_queued.TakeAll()))
         {
-            var unanswered = call.Request is ServerRequest ? $"{call.ContactPath} did not answer before " : "";
-            Fail(call, $"{unanswered}the client was stopped", Sent.ContainsKey(call.Id) ? IndeterminateReason.TimedOut : null);
+            _failures.FailStopped(call, isSent: _sent.ContainsKey(call.Id));
         }
     }
 
@@ -398,9 +405,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         var request = call.Request with
         {
             Id = call.Id,
-            MaxAnswerBytes = settings.MaxAnswerBytes,
+            MaxAnswerBytes = _settings.MaxAnswerBytes,
             TimeLeft = ClientRequest.TimeUntil(call.Deadline, now),
-            Timeout = call.Timeout ?? settings.Timeout,
+            Timeout = call.Timeout ?? _settings.Timeout,
             GivesUpEarlyBy = call.GivesUpAt is { } at && at < call.Deadline ? call.Deadline - at : TimeSpan.Zero,
         };
         return request switch
@@ -423,7 +430,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>Whether a call has gone unanswered for too long. The time grows with each attempt, to spare a slow server.</summary>
     private bool IsOverdue(Call call, TimeSpan now)
     {
-        var first = call.Request is ServerRequest ? settings.ProbeInterval : OverdueAfter;
+        var first = call.Request is ServerRequest ? _settings.ProbeInterval : OverdueAfter;
         var doublings = call.Payload is null ? call.Attempt.Count : call.Losses;
         return (call.IsRepeatable || call.IsLate) && !call.WaitsAtServer
             && now - (call.CheckedAt ?? call.Attempt.SentAt) >= first * (1 << Math.Min(doublings, MaxDoublings));
@@ -440,11 +447,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // If the calls before it are stuck, this is an outage, and their reason is the one to report.
-        var isMoving = clock() - call.Queue!.AnsweredAt < settings.Timeout / 2;
-        if (!isMoving && Waiting.Find(other => other.Queue == call.Queue) is { } stuck)
+        var isMoving = _clock() - call.Queue!.AnsweredAt < _settings.Timeout / 2;
+        if (!isMoving && _waiting.Find(other => other.Queue == call.Queue) is { } stuck)
         {
             call.Rejection = stuck.Rejection;
-            FailUnsent(call);
+            _failures.FailUnsent(call);
             return;
         }
 
@@ -454,28 +461,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             _shed++;
         }
 
-        var cause = isMoving ? "the cluster is overloaded. Reduce the load, or try again later" : "the earlier requests have no answer yet";
-        Fail(call, Rejection.Of(RejectionReason.Overloaded).Explain($"it was not sent, because {cause}"));
+        _failures.FailDropped(call, isMoving);
     }
-
-    private void FailUnsent(Call call)
-    {
-        if (NeedsSession(call))
-        {
-            call.Rejection ??= _openingRejection;
-        }
-
-        Fail(call, call.Rejection?.Explanation ?? contacts.WhyNobody ?? WhyNotSent(call));
-    }
-
-    private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
-
-    private KnownFrameSize FramesFor(Call call) => call.NeedsLeader ? _leaderFrames : _localFrames;
-
-    /// <summary>Whether a call seems too large, but its server has not answered since it began. The frames may have been raised.</summary>
-    private bool AwaitsFrameSize(Call call) => !call.IsDone && FramesFor(call).IsExceededBy(call) && FramesFor(call).IsOlderThan(call);
-
-    private bool AwaitsSession(Call call) => NeedsSession(call) && !call.IsDone;
 
     /// <summary>Ends a call because the leader has kept a command out of the log, or has refused to open a session for its token.</summary>
     private void OnCallerRefused(Call call, CallResult rejection)
@@ -484,12 +471,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         {
             // Other users may share this client. The next opening tries one of their tokens.
             call.Fail(cause: null);
-            Waiting.FindAll(each => AwaitsSession(each) && each.Token == call.Request.Token).ForEach(each => each.Succeed(rejection));
+            var refused = _waiting.FindAll(each => _session.IsAwaitedBy(each) && each.Token == call.Request.Token);
+            refused.ForEach(each => each.Succeed(rejection));
         }
         else if (call.MayBeInLog && !call.IsLogin)
         {
             // The earlier attempt may itself have ended the login, or have turned authentication on.
-            Fail(call, "an earlier attempt may have been applied, and the retry was refused because of its login or its permissions");
+            _failures.FailRetryRefused(call);
         }
         else
         {
@@ -499,28 +487,28 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     private void OnFailure(Answers answers, Call call, FailureAnswer answer)
     {
-        var formerLeader = contacts.Leader.Path;
-        contacts.OnFailure(answers, answer);
+        var formerLeader = _contacts.Leader.Path;
+        _contacts.OnFailure(answers, answer);
         switch (answer.Failure)
         {
             case Rejection { Reason: RejectionReason.CommandFailed } failed:
-                call.Fail(new CommandFailedException($"{failed.Detail}", DiagnosticsOf(call)));
+                _failures.FailThrown(call, failed);
                 break;
             case UnknownOutcome { Reason: IndeterminateReason.StateMachineHalted } halted when !call.IsOpening:
-                Fail(call, $"{halted.Detail}", halted.Reason);
+                _failures.FailHalted(call, halted);
                 break;
             case UnknownOutcome unknown when !call.IsRepeatable:
-                Fail(call, $"{answers.Server} lost its leadership before the entry was committed", unknown.Reason);
+                _failures.FailUncommitted(call, answers.Server, unknown);
                 break;
             case UnknownOutcome:
                 call.MayBeInLog = true;
                 RetryLater(call);
                 break;
             case Rejection shed when answer.IsShed && !call.MayBeInLog && !call.Request.IsUrgent:
-                Fail(call, contacts.Explain(shed, answers.Server));
+                _failures.FailRejected(call, _contacts.Explain(shed, answers.Server));
                 break;
             case Rejection rejected:
-                OnRejected(call, contacts.Explain(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);
+                OnRejected(call, _contacts.Explain(rejected, answers.Server), isSameLeader: _contacts.Leader.Path == formerLeader);
                 break;
         }
     }
@@ -530,18 +518,19 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         call.Rejection = rejection;
         if (call.IsOpening)
         {
-            _openingRejection = rejection;
-            foreach (var command in Waiting.Where(waiting => rejection.IsFinal() && waiting.IsCommand))
+            _session.OnOpeningRejected(rejection);
+            foreach (var command in _waiting.Where(waiting => rejection.IsFinal() && waiting.IsCommand))
             {
-                Fail(command, rejection);
+                _failures.FailRejected(command, rejection);
             }
         }
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
-        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or Resync or ActivateVersion or HandlerChange };
-        if (rejection.IsFinal() || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
+        var isChange = call.Request is ChangeMembersRequest
+            or ProposeRequest { Entry: SkipEntry or Resync or ActivateVersion or HandlerChange };
+        if (rejection.IsFinal() || (isChange && call.Deadline - _clock() <= _settings.Timeout / 8))
         {
-            Fail(call, rejection);
+            _failures.FailRejected(call, rejection);
         }
         else if (rejection.Reason == RejectionReason.SessionExpired)
         {
@@ -551,7 +540,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         {
             if (rejection.MeansNotLeader() && call.Attempt.SentTo is null && isSameLeader)
             {
-                contacts.Leader.Forget();
+                _contacts.Leader.Forget();
             }
 
             RetryLater(call);
@@ -561,69 +550,22 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>Retries the command in a new session, or fails it if an earlier attempt may have been applied.</summary>
     private void OnSessionExpired(Call call, Rejection rejection)
     {
-        if (call.InSession?.Session == _session)
-        {
-            _session = null;
-        }
-
+        _session.OnExpired(call);
         if (call.MayBeInLog)
         {
-            Fail(call, $"{rejection.Explanation}. An earlier attempt may have been applied", IndeterminateReason.SessionExpired);
+            _failures.FailSessionExpired(call, rejection);
             return;
         }
 
         call.LeaveSession();
-        Waiting.Add(call);
+        _waiting.Add(call);
     }
 
     private void RetryLater(Call call)
     {
         var doubled = 2 * call.Backoff.Delay.TotalMilliseconds;
         var delay = TimeSpan.FromMilliseconds(Math.Clamp(doubled, MinBackoffMilliseconds, MaxBackoffMilliseconds));
-        call.Backoff = new Backoff(delay, clock() + delay);
-        Waiting.Add(call);
+        call.Backoff = new Backoff(delay, _clock() + delay);
+        _waiting.Add(call);
     }
-
-    private void Fail(Call call, Rejection rejection, bool isFinal = false)
-    {
-        call.Rejection = rejection;
-
-        // Even a final rejection speaks only for this attempt. An earlier leader may have run other code, and accepted the command.
-        var earlier = call.MayBeInLog ? "an earlier attempt may have been applied, and the retry was rejected: " : "";
-        Fail(call, earlier + rejection.Explanation, isFinal: isFinal);
-    }
-
-    private void Fail(Call call, string why, IndeterminateReason? unknown = null, bool isFinal = false)
-    {
-        if (call.MayBeInLog)
-        {
-            unknown ??= IndeterminateReason.TimedOut;
-        }
-
-        var diagnostics = DiagnosticsOf(call);
-        var rejection = call.Rejection?.Reason ?? RejectionReason.NoLeaderKnown;
-        call.Fail((call, unknown) switch
-        {
-            // No caller awaits the request that opens a session. The commands that need the session have their own deadlines.
-            ({ IsOpening: true }, _) => null,
-            _ when call == _frameProbe => null,
-            ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, diagnostics),
-            ({ Request: QueryRequest }, _) => new QueryFailedException(why, diagnostics, call.Rejection?.Reason) { IsFinal = isFinal },
-            ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, diagnostics),
-            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, diagnostics) { Detail = call.Rejection?.Detail },
-            (_, { } reason) => new AdministrationIndeterminateException(reason, why, diagnostics),
-            (_, null) => new AdministrationRejectedException(rejection, why, diagnostics) { Detail = call.Rejection?.Detail },
-        });
-    }
-
-    private RequestDiagnostics DiagnosticsOf(Call call) => contacts.Diagnostics(call.AskedAt, clock());
-
-    private string WhyNotSent(Call call) => contacts.Leader switch
-    {
-        { Path: null, LastAnswer: null } => "no server has answered",
-        { Path: null, WhyNotFormed: { } why } => why,
-        { Path: null } => "no leader was found. An election is in progress, or a majority of the members is unreachable",
-        var leader when _opening is not null && call.InSession is null => $"{leader.Id} did not open a session in time",
-        var leader => $"{leader.Id}, the last known leader, is not responding",
-    };
 }

@@ -59,7 +59,7 @@ public sealed class DownloadStallTests : IServerView
 
     private void Send(Call part)
     {
-        _calls.Waiting.Remove(part);
+        _calls.SendWaiting(each => each == part);
         _calls.BeginAttempt(part, _now, Server);
     }
 

@@ -84,7 +84,7 @@ public sealed class KnownFrameSizeTests : IServerView
 
     private void Answer(Call call, Answer answer, int maxRequestBytes)
     {
-        _calls.Waiting.Remove(call);
+        _calls.SendWaiting(each => each == call);
         _calls.BeginAttempt(call, TimeSpan.Zero, path: null);
         var answers = new Answers(new ServerId("a"), Term.Zero, [answer with { Id = call.Id }]) { MaxRequestBytes = maxRequestBytes };
         _calls.OnAnswer(answers, answers.Items[0], TimeSpan.Zero);
