@@ -49,4 +49,7 @@ internal sealed record FailureAnswer(
     public bool IsShed { get; init; }
 
     public static FailureAnswer Rejected(Term term, RejectionReason reason) => new(0, new Rejection(term, null, reason), null, []);
+
+    public static FailureAnswer Rejected(Term term, RejectionReason reason, string detail) =>
+        new(0, new Rejection(term, null, reason) { Detail = detail }, null, []);
 }
