@@ -157,13 +157,6 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Returns a copy of a request for each node that has a link.</summary>
-    protected IReadOnlyList<PeerRequest> RequestsFor(Proto.ReportRequest request) =>
-    [
-        .. Peers.All.Where(peer => peer.IsUp)
-            .Select(peer => new PeerRequest(peer.Speaker, Peers.Stamp(new Proto.Envelope { ReportRequest = request }, peer.Id))),
-    ];
-
     private void OnLinkMessage(Proto.Envelope envelope)
     {
         try

@@ -232,7 +232,7 @@ internal sealed class ProxyActor : LinkActor
     private NodeView View(Proto.ReportRequest request)
     {
         var why = WaitReason();
-        return new NodeView(_setup.Self, why is null ? Client.Map : null, why, Own: null, RequestsFor(request), Paths)
+        return new NodeView(_setup.Self, why is null ? Client.Map : null, why, Own: null, PeerRequest.ToAll(Peers, request), Paths)
         {
             IsUnformed = IsUnformed,
             Dials = Peers.Dials,

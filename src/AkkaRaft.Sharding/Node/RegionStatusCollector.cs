@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 using AkkaRaft.Sharding.Wire;
@@ -260,4 +261,12 @@ internal sealed record NodeView(
     public IReadOnlyList<PlacedNode> Reachable { get; init; } = [];
 }
 
-internal sealed record PeerRequest(IActorRef Target, LinkMessage Request);
+internal sealed record PeerRequest(IActorRef Target, LinkMessage Request)
+{
+    /// <summary>Returns a copy of a request for each node that has a link.</summary>
+    public static IReadOnlyList<PeerRequest> ToAll(PeerNodes peers, Proto.ReportRequest request) =>
+    [
+        .. peers.All.Where(peer => peer.IsUp)
+            .Select(peer => new PeerRequest(peer.Speaker, peers.Stamp(new Proto.Envelope { ReportRequest = request }, peer.Id))),
+    ];
+}
