@@ -38,6 +38,7 @@ public sealed class DiskTests : RaftTestKit
         var stuck = Propose(leader, "stuck");
         await Advance(TimeSpan.FromSeconds(2));
         Assert.True(stuck.Succeeded, "The majority's disks suffice to commit.");
+        await AwaitLeader(except: leader);
 
         Journal(leader).Resume();
         await AwaitConvergence();
@@ -47,12 +48,37 @@ public sealed class DiskTests : RaftTestKit
     public async Task A_vote_is_answered_only_when_it_is_on_disk()
     {
         var former = await AwaitLeader();
+        await AwaitConvergence();
+        var term = Status(former).Term;
+        var voter = Servers.First(server => server != former);
+        Network.Drop<PreVote>(from: voter);
+        Journal(voter).Stall();
+        await Crash(former);
+
+        await Await(() => Status(voter).Term > term, "the voter to be asked for its vote");
+        await Advance(TimeSpan.FromMilliseconds(100));
+        Assert.False(HasVoted());
+
+        Journal(voter).Resume();
+        await Await(HasVoted, "the vote");
+
+        bool HasVoted() => Network.Captured<RequestVoteReply>().Any(reply => reply.From == voter && reply.Term > term && reply.Granted);
+    }
+
+    [Fact]
+    public async Task A_candidate_asks_for_votes_only_when_its_own_is_on_disk()
+    {
+        var former = await AwaitLeader();
         var followers = Servers.Where(server => server != former).ToList();
         var votes = Network.Captured<RequestVoteReply>().Count;
+        var requests = Network.Captured<RequestVote>().Count;
+        var term = Status(former).Term;
         followers.ForEach(server => Journal(server).Stall());
         await Crash(former);
 
         await Advance(TimeSpan.FromSeconds(3));
+        Assert.Contains(followers, server => Status(server).Term > term);
+        Assert.Equal(requests, Network.Captured<RequestVote>().Count);
         Assert.Equal(votes, Network.Captured<RequestVoteReply>().Count);
         Assert.DoesNotContain(followers, server => Status(server).Role == RaftRole.Leader);
 
