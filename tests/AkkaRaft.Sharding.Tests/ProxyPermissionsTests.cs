@@ -1,9 +1,11 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
@@ -150,16 +152,13 @@ public sealed class ProxyPermissionsTests : IAsyncLifetime, IDisposable
         var other = map[0].Replicas.First(replica => replica != own);
         var term = new Term(1000);
         var reply = new RequestVoteReply(other.Name, own.Name, term, Granted: false);
-        var vote = PeerMessage.Of("wallets-0", reply) with { History = map.History };
+        var vote = PeerMessage.Of("wallets-0", reply) with { History = map.History, Incarnation = MemberSteps.IncarnationOf(other.Node) };
         var serializer = new RaftMessageSerializer((ExtendedActorSystem)Cluster.SystemOf(Proxy));
         var item = new Proto.Item { Manifest = serializer.Manifest(vote), Data = ByteString.CopyFrom(serializer.ToBinary(vote)) };
-        var node = Cluster.SystemOf(Proxy).ActorSelection($"{Cluster.AddressOf(1)}/user/raft-region-wallets/node");
+        var path = $"{Cluster.AddressOf(1)}/user/raft-region-wallets/node";
 
-        node.Tell(AsNode(new Proto.Envelope { Items = new Proto.Items { All = { item } } }));
-        node.Tell(AsNode(new Proto.Envelope { Map = MapFormat.Write(map with { Version = map.Version + 100 }) }));
-        node.Tell(AsNode(new Proto.Envelope { Heartbeat = new Proto.Heartbeat { OlderNode = "somewhere" } }));
-        var pause = new Proto.ReportRequest { Pause = Proto.PauseStep.Begin, Backup = 1 };
-        var answer = await node.Ask<LinkMessage>(AsNode(new Proto.Envelope { ReportRequest = pause }), Eventually.Timeout);
+        Send(Proxy, new Proto.Envelope { Heartbeat = new Proto.Heartbeat { OlderNode = "somewhere" } });
+        var answer = await SendVoteMapAndPauseAsync(Proxy);
 
         Assert.False(answer.Envelope.Report.IsPaused);
         Assert.True(HostedRegions.Of(Cluster.SystemOf(1))["wallets"].Handlers.WaitAsync(CancellationToken.None).IsCompleted);
@@ -168,9 +167,31 @@ public sealed class ProxyPermissionsTests : IAsyncLifetime, IDisposable
         Assert.True(after.View.Map!.Version < map.Version + 100);
         Assert.All(after.Status.Groups, group => Assert.True(group.Term < term));
 
+        // The same messages take effect if they come from the node that they name.
+        var named = await Cluster.IdOfAsync(2) == $"{other.Node}" ? 2 : 3;
+        answer = await SendVoteMapAndPauseAsync(named);
+        Assert.True(answer.Envelope.Report.IsPaused);
+        await Cluster.AwaitAsync(1, "the term of the vote", status => status.Groups.Any(group => group.Term >= term));
+        await Eventually.IsTrueAsync(
+            "the placement", async () => (await Cluster[1].ViewAsync(CancellationToken.None)).Map!.Version >= map.Version + 100);
+
+        Task<LinkMessage> SendVoteMapAndPauseAsync(int from)
+        {
+            Send(from, new Proto.Envelope { Items = new Proto.Items { All = { item } } });
+            Send(from, new Proto.Envelope { Map = MapFormat.Write(map with { Version = map.Version + 100 }) });
+            var pause = new Proto.ReportRequest { Pause = Proto.PauseStep.Begin, Backup = 1 };
+            var request = AsNode(new Proto.Envelope { ReportRequest = pause });
+            return Cluster.SystemOf(from).ActorSelection(path).Ask<LinkMessage>(request, Eventually.Timeout);
+        }
+
+        // A node refuses an envelope whose sender does not have the address of the node that it names.
+        void Send(int from, Proto.Envelope envelope) =>
+            Cluster.SystemOf(from).ActorSelection(path).Tell(AsNode(envelope), Cluster[from].Actor);
+
         LinkMessage AsNode(Proto.Envelope envelope)
         {
             envelope.Version = RegionSerializer.Format;
+            envelope.LatestFormat = ClusterFormat.Latest;
             envelope.From = other.Node.Value;
             envelope.To = before.Self.Value;
             envelope.History = map.History;
