@@ -68,11 +68,20 @@ public sealed class KeyValueLeaseTests : LeaseTestKit
         var store = new KeyValueClient(CreateClient());
         var held = await Finish(store.LockAsync("job", TimeSpan.FromMinutes(10)));
         using var end = new ManualResetEventSlim();
-        held.Lost.Register(() => end.Wait(TimeSpan.FromMinutes(1)));
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var hasEnded = false;
+        held.Lost.Register(() =>
+        {
+            begun.SetResult();
+            end.Wait(TimeSpan.FromMinutes(1));
+            Volatile.Write(ref hasEnded, true);
+        });
 
         await Finish(Release(held));
+        await begun.Task.WaitAsync(TimeSpan.FromSeconds(30));
 
         Assert.Null(await Finish(store.HolderAsync("job")));
+        Assert.False(Volatile.Read(ref hasEnded));
         end.Set();
     }
 

@@ -190,6 +190,7 @@ public sealed class LeaseLossTests : LeaseTestKit
         HoldStateMachine(leader);
         var acquire = a.Acquire();
         await Advance(TimeSpan.FromMilliseconds(200));
+        Assert.False(acquire.IsCompleted);
 
         await Crash(leader);
 

@@ -139,21 +139,29 @@ public sealed class RaftLeaseTests : LeaseTestKit
     {
         var (a, b) = (LeaseOf("a"), LeaseOf("b"));
         await Acquire(a);
+        var requests = Network.DelayRequests(TimeSpan.Zero);
 
         Assert.True(await b.Release().WaitAsync(TimeSpan.FromSeconds(30)));
 
+        Assert.Equal(0, requests.Hits);
         Assert.True(a.CheckLease());
         Assert.False(await Acquire(b));
+        Assert.NotEqual(0, requests.Hits);
     }
 
     [Fact]
     public async Task A_callback_that_throws_harms_nothing()
     {
         var a = LeaseOf("a");
-        await Finish(a.Acquire(_ => throw new InvalidOperationException("the callback's own")));
+        await Finish(a.Acquire(_ =>
+        {
+            Happened.Add("thrown");
+            throw new InvalidOperationException("the callback's own");
+        }));
         await DeleteKey("akka-lease/job");
         await Await(() => !a.CheckLease(), "the lease to be lost");
 
+        Assert.Equal(["thrown"], Happened.All);
         Assert.True(await Acquire(a));
     }
 
