@@ -24,10 +24,10 @@ public sealed class MetricsTests() : RaftTestKit(config: $"akka-raft {{ cluster-
         var roles = measured.Observe("raft.server.role");
         Assert.Equal(3 * 4, roles.Count);
         Assert.Equal(leader.Value, Assert.Single(roles, each => each["raft.role"] == "leader" && each.Value == 1)["raft.server.id"]);
-        Assert.All(measured.Observe("raft.leader.known"), each => Assert.Equal(1, each.Value));
-        Assert.All(measured.Observe("raft.server.term"), each => Assert.Equal(Status(leader).Term.Value, each.Value));
-        Assert.All(measured.Observe("raft.log.applied_index"), each => Assert.Equal(Status(leader).CommitIndex.Value, each.Value));
-        Assert.All(measured.Observe("raft.log.commit_index"), each => Assert.Equal(Status(leader).CommitIndex.Value, each.Value));
+        AssertEachServerReports(1, measured.Observe("raft.leader.known"));
+        AssertEachServerReports(Status(leader).Term.Value, measured.Observe("raft.server.term"));
+        AssertEachServerReports(Status(leader).CommitIndex.Value, measured.Observe("raft.log.applied_index"));
+        AssertEachServerReports(Status(leader).CommitIndex.Value, measured.Observe("raft.log.commit_index"));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class MetricsTests() : RaftTestKit(config: $"akka-raft {{ cluster-
         Assert.Equal(measured.Of("raft.journal.write.entries").Count, measured.Of("raft.journal.write.size").Count);
         Assert.Equal(measured.Sum("raft.append_entries.entries"), measured.Sum("raft.append_entries.entries", leader.Value));
         Assert.True(measured.Sum("raft.append_entries.size") >= 2 * "one".Length);
-        Assert.All(measured.Observe("raft.apply.backlog"), each => Assert.Equal(0, each.Value));
+        AssertEachServerReports(0, measured.Observe("raft.apply.backlog"));
     }
 
     [Fact]
@@ -114,9 +114,13 @@ public sealed class MetricsTests() : RaftTestKit(config: $"akka-raft {{ cluster-
         await AwaitConvergence();
         await Crash(leader);
 
-        Assert.DoesNotContain(measured.Observe("raft.server.term"), each => each["raft.server.id"] == leader.Value);
+        var observed = measured.Observe("raft.server.term").Select(each => each["raft.server.id"]);
+        Assert.Equal(Servers.Except([leader]).Select(server => server.Value), observed.Order());
     }
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>
         settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 10 } };
+
+    private void AssertEachServerReports(double expected, IEnumerable<Measured> observed) => Assert.Equal(
+        Servers.Select(server => (server.Value, expected)), observed.Select(each => (each["raft.server.id"], each.Value)).Order());
 }
