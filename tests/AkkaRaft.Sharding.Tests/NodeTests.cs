@@ -98,7 +98,8 @@ public sealed class NodeTests
 
         await cluster.SystemOf(3).ActorSelection("/user/raft-region-wallets/node").Ask<Akka.Done>(new HandOver(), Timeout);
 
-        await Assert.ThrowsAnyAsync<RaftRequestException>(() => group.TransferLeadershipAsync(replica));
+        var refusal = await Assert.ThrowsAnyAsync<RaftRequestException>(() => group.TransferLeadershipAsync(replica));
+        Assert.Contains($"{replica} has not become leader", refusal.Message);
         Assert.Equal(0, (await cluster[3].StatusAsync()).LeadersOn(stopping));
     }
 

@@ -1,3 +1,4 @@
+using AkkaRaft.Core;
 using AkkaRaft.Tests.Server.Applying;
 
 namespace AkkaRaft.Tests.Client;
@@ -11,6 +12,7 @@ public sealed class EmptyServerTests : LedgerKit
 
         var read = Client.QueryAsync(new Balance("a"), Consistency.Local, AddressOf(Newcomer));
 
-        await Assert.ThrowsAsync<QueryFailedException>(() => Await(read));
+        var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Await(read));
+        Assert.Equal(RejectionReason.NotAMember, failure.Reason);
     }
 }

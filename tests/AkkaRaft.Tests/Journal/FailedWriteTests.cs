@@ -113,7 +113,7 @@ public sealed class FailedWriteTests : JournalProbe
     [Fact]
     public void A_persistence_id_that_is_not_text_or_too_long_is_refused()
     {
-        Refused("half a character: \ud800", "");
+        Refused("half a character: \ud800", "uD800");
         Refused(new string('n', 256), "has 256 characters");
         WriteTexts(new string('€', 255), 1, 1);
 

@@ -83,7 +83,8 @@ public sealed class RefusedValueTests() : RaftTestKit(stateMachine: () => new Re
         await Await(Client.ProposeAsync(new Put("state")));
         var leader = await AwaitLeader();
 
-        await Assert.ThrowsAnyAsync<Exception>(() => Await(Client.BackupAsync(Stream.Null, AddressOf(leader))));
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => Await(Client.BackupAsync(Stream.Null, AddressOf(leader))));
+        Assert.Contains($"Book.Names {LostComparer}", failure.Message);
         await Advance(TimeSpan.FromSeconds(1));
         await Crash(leader);
         await Restart(leader);

@@ -117,7 +117,9 @@ public sealed class DivergenceTests : LedgerKit
         await Advance(Minute);
         await Stop(odd);
         await Restart(odd);
-        await Assert.ThrowsAsync<QueryFailedException>(() => Await(Client.QueryAsync(new Balance("a"), Consistency.Local, AddressOf(odd))));
+        var read = Client.QueryAsync(new Balance("a"), Consistency.Local, AddressOf(odd));
+        var refusal = await Assert.ThrowsAsync<QueryFailedException>(() => Await(read));
+        Assert.Contains("its state differs from the one that clients were answered from", refusal.Message);
         await Advance(Minute);
 
         Assert.True(Status(odd).StateMachineFailure!.IsDivergence);
