@@ -54,6 +54,9 @@ public sealed class GateTests : IAsyncLifetime
         await AwaitLineAsync("The akka port refused Login from the user 'root' at this process: authentication failed");
         await AwaitLineAsync("The akka port refused PutRequest from the user 'guest' at this process: permission denied");
         Assert.DoesNotContain(_log, line => line.Contains("my password"));
+
+        await _root.SetAsync("k", "v");
+        Assert.True(await LastIndexAsync() > before);
     }
 
     [Fact]

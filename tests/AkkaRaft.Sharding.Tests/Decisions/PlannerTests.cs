@@ -190,13 +190,15 @@ public sealed class PlannerTests
         AssertEven(map, 4);
     }
 
-    [Fact]
-    public void A_report_on_an_earlier_move_does_not_end_a_later_one()
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public void Only_a_report_on_the_latest_move_ends_it(int reported, bool isMoving)
     {
         var map = Formed(nodes: 4, groups: 1);
         map = map.With(0, map[0].Move(map[0].Replicas[0], new NodeId(4)));
 
-        Assert.True(Plan(map, [new Settled { Group = 0, Newest = 3 }], [])[0].IsMoving);
+        Assert.Equal(isMoving, Plan(map, [new Settled { Group = 0, Newest = reported }], [])[0].IsMoving);
     }
 
     [Fact]

@@ -13,12 +13,14 @@ public sealed class CancellationTests() : RaftTestKit(stateMachine: () => new Co
     {
         var client = CreateClient();
         var silence = Network.Drop<RaftMessage>();
+        var patient = client.ProposeAsync<long>(10L);
         Assert.False(await SucceedsWithin(TimeSpan.FromMilliseconds(500), token => client.ProposeAsync<long>(1L, token)));
 
         Network.Heal(silence);
         await Advance(TimeSpan.FromSeconds(3));
 
-        Assert.Empty(Applied(await AwaitLeader()));
+        Assert.Equal(10, (await Await(patient)).Result);
+        Assert.Equal([10L], Applied(await AwaitLeader()).Select(applied => applied.Command));
     }
 
     [Fact]

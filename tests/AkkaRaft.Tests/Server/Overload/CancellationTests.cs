@@ -43,18 +43,20 @@ public sealed class CancellationTests() : OverloadKit($"akka-raft.cluster-id = {
         Assert.Equal(0, measured.Sum("raft.queue.rejections"));
     }
 
-    [Fact]
-    public async Task A_query_that_is_canceled_in_the_queue_of_its_server_does_not_run()
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public async Task A_query_in_the_queue_of_its_server_runs_unless_it_is_canceled(bool isCanceled, int queriesRun)
     {
         await AwaitLeader();
         var client = CreateClient();
         Start(client, 2000, isQuery: true);
         await Advance(Seconds(0.5));
 
-        Start(client, 0, isQuery: true, CancelAfter(0.2));
+        Start(client, 0, isQuery: true, isCanceled ? CancelAfter(0.2) : default);
         await Advance(Seconds(3));
 
-        Assert.Equal(1, QueriesRun);
+        Assert.Equal(queriesRun, QueriesRun);
     }
 
     [Theory]

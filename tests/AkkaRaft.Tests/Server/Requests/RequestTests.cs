@@ -285,20 +285,35 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
         Assert.IsType<Raft.StatusReply>(await Await(status));
     }
 
-    [Fact]
-    public async Task An_answer_that_nobody_waits_for_produces_no_reply()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_an_answer_that_somebody_waits_for_produces_a_reply(bool isAwaited)
     {
         var leader = await AwaitLeader();
         Network.Isolate(leader);
+        long? awaited = null;
+        var network = Scheduler.HoldsBack!;
+        Scheduler.HoldsBack = delivery =>
+        {
+            awaited ??= (delivery.Message as ClientMessage)?.Requests.OfType<ProposeRequest>().FirstOrDefault()?.Id;
+            return network(delivery);
+        };
         var proposal = RaftOf(leader).Ask<Raft.Reply>(new Raft.Propose("x"));
+        await Await(() => awaited is not null, "the proposal to reach the server");
         for (var id = 0; id < 100; id++)
         {
             RaftOf(leader).Tell(new Answers(leader, new Term(1), [new ResultAnswer(id, new LogIndex(1), null)]));
         }
 
+        if (isAwaited)
+        {
+            RaftOf(leader).Tell(new Answers(leader, new Term(1), [new ResultAnswer(awaited!.Value, new LogIndex(1), null)]));
+        }
+
         await Await(() => proposal.IsCompleted, "a reply");
 
-        Assert.IsType<Raft.Indeterminate>(await proposal);
+        Assert.IsType(isAwaited ? typeof(Raft.Committed) : typeof(Raft.Indeterminate), await proposal);
     }
 
     private static void AssertTells(string message, params string[] words) =>
