@@ -100,6 +100,7 @@ public sealed class RepairTests
         await cluster[caller].RemoveNodeAsync(dead);
 
         await cluster.AwaitAsync(caller, "the repairs", status => status.GroupsUsing(dead) == 0);
+        await cluster.AwaitLogAsync("the placement cannot be saved");
 
         int NodeOf(string id) => 1 + Array.IndexOf(ids, id);
     }

@@ -150,6 +150,8 @@ public sealed class ResumedWatchTests
     {
         var random = new Random(seed);
         List<(string Key, long Revision)> changes = [];
+        var answeredWithEvents = 0;
+        var canceled = 0;
         for (var step = 0; step < 20_000; step++)
         {
             var key = KeyOf(random.Next(10_000));
@@ -160,6 +162,9 @@ public sealed class ResumedWatchTests
                 Check(KeyOf(random.Next(10_000))[..^random.Next(3)], from: Math.Max(1, _store.Revision - random.Next(300)));
             }
         }
+
+        Assert.NotEqual(0, answeredWithEvents);
+        Assert.NotEqual(0, canceled);
 
         string KeyOf(int number) => $"{number % 10}{new string('-', padding)}{number / 10:D3}";
 
@@ -172,6 +177,11 @@ public sealed class ResumedWatchTests
             {
                 var revisions = _store.Events(prefix, from).Select(change => change.Kv.ModRevision);
                 Assert.Equal(expected.Select(change => change.Revision), revisions);
+                answeredWithEvents += expected.Any() ? 1 : 0;
+            }
+            else
+            {
+                canceled++;
             }
         }
     }

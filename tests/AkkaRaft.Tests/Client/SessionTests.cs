@@ -38,6 +38,7 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
         Network.Delay<AppendEntriesReply>(TimeSpan.FromMilliseconds(5));
         var commands = Enumerable.Range(0, 500).Select(_ => client.ProposeAsync<long>(1L)).ToList();
         await Await(() => commands.Any(command => command.IsCompleted) || Status(leader).LastLogIndex.Value > 3, "some to be in the log");
+        Assert.InRange(commands.Count(command => !command.IsCompleted), 200, 500);
 
         await Crash(leader);
         await Finish(Task.WhenAll(commands));

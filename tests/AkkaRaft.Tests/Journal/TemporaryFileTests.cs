@@ -66,10 +66,12 @@ public sealed class TemporaryFileTests : IDisposable
         }
 
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        File.SetUnixFileMode(_folder.File($"{DirectoryIdentity.FileName}.tmp", "old"), owner | UnixFileMode.OtherWrite);
+        var old = _folder.File($"{DirectoryIdentity.FileName}.tmp", "old");
+        File.SetUnixFileMode(old, owner | UnixFileMode.OtherWrite);
 
         new DirectoryIdentity(ClusterFormat.Latest, "cluster", "node1").Write(_folder.Path);
 
+        Assert.False(File.Exists(old), "The identity was written under another temporary name.");
         Assert.Equal(owner, File.GetUnixFileMode(PathOf(DirectoryIdentity.FileName)));
     }
 

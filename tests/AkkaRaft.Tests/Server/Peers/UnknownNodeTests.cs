@@ -126,8 +126,9 @@ public sealed class UnknownNodeTests : RaftTestKit
         var raft = RaftOf(leader);
         foreach (var path in new[] { raft.Path, raft.Path / "server", raft.Path / "server" / "state-machine" })
         {
-            Sys.ActorSelection(path).Tell(PoisonPill.Instance);
-            Sys.ActorSelection(path).Tell(Kill.Instance);
+            var actor = await Sys.ActorSelection(path).ResolveOne(TimeSpan.FromSeconds(30));
+            actor.Tell(PoisonPill.Instance);
+            actor.Tell(Kill.Instance);
         }
 
         var proposal = Propose(leader, "still here");

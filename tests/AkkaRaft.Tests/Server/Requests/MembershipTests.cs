@@ -116,8 +116,10 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
         var removal = ChangeMembers(leader, new RemoveMember(removed));
         await AwaitAnswer(removal);
         Assert.True(removal.Succeeded, $"{removal.Failure}");
+        var earlier = Network.Captured<PreVote>().Count;
         await Advance(TimeSpan.FromSeconds(10));
 
+        Assert.Contains(Network.Captured<PreVote>().Skip(earlier), request => request.From == removed);
         Assert.Equal(term, Status(leader).Term);
         Assert.Equal(RaftRole.Leader, Status(leader).Role);
         Assert.Equal(2, Status(leader).Members.Count);

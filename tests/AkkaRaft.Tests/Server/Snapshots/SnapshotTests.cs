@@ -92,14 +92,18 @@ public sealed class SnapshotTests : RaftTestKit
     public async Task Parts_of_a_snapshot_that_are_lost_or_come_twice_do_no_harm()
     {
         await WithoutNode3Async(60);
-        Network.Drop<InstallSnapshot>(probability: 0.3);
-        Network.Drop<InstallSnapshotReply>(probability: 0.3);
-        Network.Duplicate<InstallSnapshot>(TimeSpan.FromMilliseconds(20), probability: 0.3);
+        NetworkRule[] faults =
+        [
+            Network.Drop<InstallSnapshot>(probability: 0.3),
+            Network.Drop<InstallSnapshotReply>(probability: 0.3),
+            Network.Duplicate<InstallSnapshot>(TimeSpan.FromMilliseconds(20), probability: 0.3),
+        ];
         await StartNode3Async();
         await Await(() => Status(Node3).SnapshotIndex > LogIndex.Zero, "node3 to have a snapshot", TimeSpan.FromMinutes(5));
         Network.Heal();
         await AwaitConvergence();
 
+        Assert.All(faults, fault => Assert.NotEqual(0, fault.Hits));
         AssertSameState(63);
     }
 
