@@ -25,27 +25,40 @@ public class IncarnationTests
         Assert.Empty(scene.Server.MembersWithoutData);
     }
 
-    [Fact]
-    public void Nor_does_it_keep_a_leader_in_office_or_confirm_a_read()
+    [Theory]
+    [InlineData(30, true)]
+    [InlineData(31, false)]
+    public void Only_the_admitted_disk_confirms_a_read(long incarnation, bool isServed)
     {
         var scene = AdmittingLeader();
-        scene.Read(5);
+        var round = scene.Read(5).Sent<AppendEntries>().First().HeartbeatSequence;
 
-        Assert.Empty(scene.Receive(
-            new AppendEntriesReply(S3, S1, T(2), 99, true, I(2), I(0), I(0), T(0)), incarnation: 31).OfType<Serve>());
+        var effects = Answer(scene, S3, 2, incarnation, round);
+
+        Assert.Equal(isServed, effects.OfType<Serve>().Any());
+    }
+
+    [Theory]
+    [InlineData(30, RaftRole.Leader)]
+    [InlineData(31, RaftRole.Follower)]
+    public void Only_the_admitted_disk_keeps_a_leader_in_office(long incarnation, RaftRole role)
+    {
+        var scene = AdmittingLeader();
+
         scene.Pass(150);
-        Answer(scene, S3, 2, incarnation: 31);
+        Answer(scene, S3, 2, incarnation);
         scene.Pass(100);
-        Answer(scene, S3, 2, incarnation: 31);
-        Assert.Equal(RaftRole.Follower, scene.Server.Role);
+        Answer(scene, S3, 2, incarnation);
+
+        Assert.Equal(role, scene.Server.Role);
     }
 
     [Fact]
-    public void Its_vote_does_not_count()
+    public void Only_the_vote_of_the_admitted_disk_counts()
     {
         var scene = new Scene(AdmittedDisk(), Settings with { PreVote = false }, incarnation: 10);
         scene.ElectionTimeout();
-        Assert.All(scene.DiskCatchesUp().Sent<RequestVote>(), ask => Assert.Equal(ask.To == S2 ? 20 : 30, ask.ToIncarnation));
+        Assert.Equal([(S2, 20), (S3, 30)], scene.DiskCatchesUp().Sent<RequestVote>().Select(ask => (ask.To, ask.ToIncarnation)));
 
         scene.Receive(new RequestVoteReply(S3, S1, T(3), Granted: true), incarnation: 31);
         Assert.Equal(RaftRole.Candidate, scene.Server.Role);
@@ -106,8 +119,26 @@ public class IncarnationTests
 
         scene.ElectionTimeout().ShouldBe("timer Election");
         scene.Receive(new TimeoutNow(S2, S1, T(2))).ShouldBe();
-        scene.Receive(new RequestVote(S2, S1, T(3), I(9), T(2), LeadershipTransfer: false));
+
+        // The candidate asks for this very directory, so only the server's own log can tell it to refuse.
+        scene.Receive(new RequestVote(S2, S1, T(3), I(9), T(2), LeadershipTransfer: false) { ToIncarnation = 11 });
         scene.DiskCatchesUp().ShouldBe("to s2: vote no, term 3");
+    }
+
+    [Fact]
+    public void The_admitted_server_votes_and_campaigns_and_takes_leadership()
+    {
+        Assert.NotEmpty(Admitted().ElectionTimeout().Sent<PreVote>());
+
+        var target = Admitted();
+        target.Receive(new TimeoutNow(S2, S1, T(2)));
+        Assert.Equal(RaftRole.Candidate, target.Server.Role);
+
+        var voter = Admitted();
+        voter.Receive(new RequestVote(S2, S1, T(3), I(9), T(2), LeadershipTransfer: false) { ToIncarnation = 10 });
+        voter.DiskCatchesUp().ShouldBe("to s2: vote yes, term 3");
+
+        static Scene Admitted() => new(AdmittedDisk(), incarnation: 10);
     }
 
     [Fact]
@@ -154,6 +185,9 @@ public class IncarnationTests
 
         Assert.Empty(scene.HeartbeatTimeout().Written<EntriesAppended>());
         Assert.Equal(I(0), scene.Server.Progress.Single(member => member.Id == S3).MatchIndex);
+
+        Answer(scene, S3, 5, incarnation: 31);
+        Assert.Equal(I(5), scene.Server.Progress.Single(member => member.Id == S3).MatchIndex);
     }
 
     [Fact]
@@ -240,6 +274,6 @@ public class IncarnationTests
         return disk;
     }
 
-    private static IReadOnlyList<RaftEffect> Answer(Scene scene, ServerId follower, long match, long incarnation) => scene.Receive(
-        new AppendEntriesReply(follower, S1, scene.Server.CurrentTerm, 1, true, I(match), I(0), I(0), T(0)), incarnation);
+    private static IReadOnlyList<RaftEffect> Answer(Scene scene, ServerId follower, long match, long incarnation, long round = 1) =>
+        scene.Receive(new AppendEntriesReply(follower, S1, scene.Server.CurrentTerm, round, true, I(match), I(0), I(0), T(0)), incarnation);
 }
