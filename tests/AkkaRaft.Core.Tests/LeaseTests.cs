@@ -63,9 +63,13 @@ public class LeaseTests
     public void One_follower_of_four_gives_no_lease()
     {
         var scene = Scene.SettledLeader(members: 5, options: Leases);
-        scene.Accept(S2, 1, scene.HeartbeatTimeout().Sent<AppendEntries>().First().HeartbeatSequence);
+        var round = scene.HeartbeatTimeout().Sent<AppendEntries>().First().HeartbeatSequence;
+        scene.Accept(S2, 1, round);
 
         Assert.Empty(scene.Read(5).OfType<Serve>());
+
+        scene.Accept(S3, 1, round);
+        scene.Read(6).ShouldBe("serve #6 at 1");
     }
 
     [Fact]
@@ -85,6 +89,9 @@ public class LeaseTests
         scene.Accept(S2, 1, round);
 
         scene.Read(5).ShouldBe();
+
+        scene.Accept(S2, 2, round);
+        scene.Read(6).ShouldBe("serve #6 at 2");
     }
 
     [Fact]
@@ -107,14 +114,20 @@ public class LeaseTests
     {
         var scene = LeaderWithLease();
         scene.Receive(scene.Append(S2, 1, 2, Nothing, term: 3));
-        scene.ElectionTimeout();
+
+        // A transfer takes no time. After an election timeout, the former lease would have expired anyway.
+        scene.Receive(new TimeoutNow(S2, S1, T(3)));
         scene.DiskCatchesUp();
         scene.Receive(new RequestVoteReply(S2, S1, T(4), Granted: true));
         scene.DiskCatchesUp();
         scene.Accept(S2, 2);
 
         Assert.Equal(RaftRole.Leader, scene.Server.Role);
-        Assert.Empty(scene.Read(5).OfType<Serve>());
+        var effects = scene.Read(5);
+        Assert.Empty(effects.OfType<Serve>());
+
+        scene.Accept(S2, 2, effects.Sent<AppendEntries>().First().HeartbeatSequence);
+        scene.Read(6).ShouldBe("serve #6 at 2");
     }
 
     [Fact]

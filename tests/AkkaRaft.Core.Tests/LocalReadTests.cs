@@ -171,13 +171,20 @@ public class LocalReadTests
         scene.Accept(S2, 3, round).ShouldBe("to s3: read index 3, term 2");
     }
 
-    [Fact]
-    public void A_leader_that_is_cut_off_answers_no_follower()
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_leader_answers_a_follower_only_if_a_quorum_is_still_in_its_term(long termOfQuorum, bool isAnswered)
     {
         var scene = Scene.ReadyLeader();
-        scene.Receive(new ReadIndexRequest(S3, S1, T(2), 8));
+        var asked = scene.Receive(new ReadIndexRequest(S3, S1, T(2), 8));
+        Assert.Empty(asked.Sent<ReadIndexReply>());
+        var round = asked.Sent<AppendEntries>().First().HeartbeatSequence;
 
-        Assert.Empty(scene.Receive(new RequestVoteReply(S2, S1, T(3), Granted: false)).Sent<ReadIndexReply>());
+        var effects = scene.Receive(new AppendEntriesReply(S2, S1, T(termOfQuorum), round, true, I(1), I(0), I(0), T(0)));
+
+        // A message of a new term would wait for the disk.
+        Assert.Equal(isAnswered, effects.Concat(scene.DiskCatchesUp()).Sent<ReadIndexReply>().Any());
     }
 
     [Fact]

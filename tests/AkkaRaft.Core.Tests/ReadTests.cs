@@ -172,6 +172,26 @@ public class ReadTests
         Assert.DoesNotContain(cluster.AnswersOf(S1), answer => answer is Serve);
     }
 
+    /// <summary>With check-quorum, such a leader steps down before it sees the read. Here only its unconfirmed round stops it.</summary>
+    [Fact]
+    public void Nor_does_one_that_still_believes_that_it_leads()
+    {
+        var cluster = new ScriptedCluster(3, new ProtocolOptions { CheckQuorum = false });
+        cluster.Elect(S1);
+        cluster.Read(S1, 8);
+        cluster.Settle();
+        cluster.Isolate(S1);
+        cluster.ElectEventually(S2);
+        cluster.Propose(S2, 1);
+        cluster.Settle();
+
+        cluster.Read(S1, 9);
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(RaftRole.Leader, cluster[S1].Role);
+        Assert.Equal([new Serve(R(8), I(1))], cluster.AnswersOf(S1).OfType<Serve>());
+    }
+
     [Fact]
     public void Late_replies_from_an_earlier_leadership_confirm_nothing_in_a_later_one()
     {
