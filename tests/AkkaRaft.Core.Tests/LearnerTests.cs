@@ -28,23 +28,27 @@ public class LearnerTests
         Assert.Contains("apply [2/2] #7", scene.Accept(S2, 2).Select(EffectText.Of));
     }
 
-    [Fact]
-    public void A_learner_counts_neither_for_commits_nor_for_leadership()
+    [Theory]
+    [InlineData("s2", true)]
+    [InlineData("s4", false)]
+    public void A_learner_counts_neither_for_commits_nor_for_leadership(string responder, bool isVoter)
     {
         var scene = LeaderWithLearner(asLearner: true);
         scene.Propose(8);
         scene.DiskCatchesUp();
 
-        Assert.Empty(AcceptOfS4(scene, 3).Applied());
+        Assert.Equal(isVoter, Respond().Applied().Any());
         scene.Pass(150);
-        AcceptOfS4(scene, 3);
+        Respond();
         scene.Pass(100);
-        AcceptOfS4(scene, 3);
-        Assert.Equal(RaftRole.Follower, scene.Server.Role);
+        Respond();
+        Assert.Equal(isVoter ? RaftRole.Leader : RaftRole.Follower, scene.Server.Role);
+
+        IReadOnlyList<RaftEffect> Respond() => scene.Accept(new ServerId(responder), 3, round: 99);
     }
 
     [Fact]
-    public void A_learner_does_not_campaign_and_its_pre_vote_would_not_count()
+    public void A_learner_does_not_campaign()
     {
         var scene = new Scene(Disk(new ClusterConfiguration([S2, S3], [], [S1], []), 1));
 
@@ -52,15 +56,33 @@ public class LearnerTests
     }
 
     [Fact]
-    public void A_learner_that_was_to_stay_one_is_never_promoted()
+    public void The_pre_vote_of_a_learner_does_not_count()
     {
-        var scene = LeaderWithLearner(asLearner: true);
+        var scene = new Scene(Disk(new ClusterConfiguration([S1, S2, S3], [], [S4], []), 1));
+        scene.ElectionTimeout();
+
+        scene.Receive(new PreVoteReply(S4, S1, T(1), T(1), Granted: true));
+        Assert.Equal(RaftRole.PreCandidate, scene.Server.Role);
+
+        scene.Receive(new PreVoteReply(S2, S1, T(1), T(1), Granted: true));
+        Assert.Equal(RaftRole.Candidate, scene.Server.Role);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_learner_that_was_to_stay_one_is_never_promoted(bool asLearner)
+    {
+        var scene = LeaderWithLearner(asLearner);
+
         for (var heartbeat = 0; heartbeat < 20; heartbeat++)
         {
             Heartbeat(scene, 2);
+            AcceptOfS4(scene, 2);
         }
 
-        Assert.Equal(S4, Assert.Single(scene.Server.Configuration.Learners));
+        Assert.Equal(asLearner, scene.Server.Configuration.Learners.Contains(S4));
+        Assert.Equal(!asLearner, scene.Server.Configuration.IsVoter(S4));
     }
 
     [Fact]
