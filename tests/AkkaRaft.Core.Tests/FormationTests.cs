@@ -110,16 +110,21 @@ public class FormationTests
         Assert.Equal((formed, New), (scene.Server.Configuration, scene.Server.History));
     }
 
-    [Fact]
-    public void A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none(bool joins)
     {
         var scene = new Scene(new PersistentState(), members: Members(3), incarnation: 10);
         scene.Receive(new RequestVote(S3, S1, T(5), I(0), T(0), LeadershipTransfer: false), incarnation: 30);
         Confirm(scene, S3, 30, founder: 9);
 
-        scene.Receive(new JoinReply(S2, S1, T(0), Formed((S1, 10), (S2, 20), (S3, 30)), I(0)), incarnation: 20, history: New);
+        if (joins)
+        {
+            scene.Receive(new JoinReply(S2, S1, T(0), Formed((S1, 10), (S2, 20), (S3, 30)), I(0)), incarnation: 20, history: New);
+        }
 
-        Assert.Empty(scene.DiskCatchesUp().Sent<JoinRequest>());
+        Assert.Equal(!joins, scene.DiskCatchesUp().Sent<JoinRequest>().Any());
     }
 
     [Fact]
@@ -176,17 +181,22 @@ public class FormationTests
         Assert.All(cluster.Servers, server => Assert.True(server.History > former));
     }
 
-    [Fact]
-    public void A_server_without_data_that_has_left_a_history_does_not_install_its_snapshot()
+    [Theory]
+    [InlineData(true, 0, 0)]
+    [InlineData(false, 7, 5)]
+    public void A_server_without_data_that_has_left_a_history_does_not_install_its_snapshot(bool leaves, long history, long lastIndex)
     {
         var scene = new Scene(new PersistentState(), members: Members(3), incarnation: 10);
         var snapshot = Snapshot(5, 1, Members(3), size: 3);
         scene.Receive(new InstallSnapshot(S2, S1, T(1), snapshot, 0, new byte[3], 1), incarnation: 20, history: 7);
-        scene.ElectionTimeout();
+        if (leaves)
+        {
+            scene.ElectionTimeout();
+        }
 
         scene.Step(new SnapshotReceived(scene.Now, snapshot));
 
-        Assert.Equal((0, I(0)), (scene.Server.History, scene.Server.LastLogIndex));
+        Assert.Equal((history, I(lastIndex)), (scene.Server.History, scene.Server.LastLogIndex));
     }
 
     [Fact]
@@ -266,7 +276,11 @@ public class FormationTests
         var restored = new ClusterConfiguration([S1], [], [S2, S3], [], [S2, S3], [KeyValuePair.Create(S1, 10L)]) { History = 7 };
         var scene = new Scene(DiskOf(restored, history: 0), members: Members(3), incarnation: 10, newHistory: New);
         Assert.Equal([S1], scene.Server.Formation!.Restored);
-        Assert.Empty(scene.ElectionTimeout().Sent<RequestVote>());
+
+        // The only voter would elect itself without a message.
+        scene.ElectionTimeout();
+        scene.DiskCatchesUp();
+        Assert.Equal(RaftRole.Follower, scene.Server.Role);
 
         Confirm(scene, S2, 20);
         Confirm(scene, S3, 30);
@@ -293,16 +307,18 @@ public class FormationTests
     }
 
     /// <summary>A stopping server applies what the members have applied, but their indexes are from another backup.</summary>
-    [Fact]
-    public void Restored_data_take_no_report_from_a_member_that_has_no_history_either()
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(New, true)]
+    public void Restored_data_take_no_report_from_a_member_that_has_no_history_either(long history, bool isTaken)
     {
         var restored = new ClusterConfiguration([S1], [], [S2, S3], [], [S2, S3]);
-        var scene = new Scene(DiskOf(restored, history: 0), members: Members(3), incarnation: 10, newHistory: New);
-        var report = new StateReport(S2, S1, History: 0, LastApplied: I(2), FailedAt: I(0), LatestVersion: 1, WantsReply: false);
+        var scene = new Scene(DiskOf(restored, history), members: Members(3), incarnation: 10, newHistory: New);
+        var report = new StateReport(S2, S1, history, LastApplied: I(2), FailedAt: I(0), LatestVersion: 1, WantsReply: false);
 
         scene.Step(new ReportReceived(scene.Now, report));
 
-        Assert.Null(scene.Server.ReportOf(S2));
+        Assert.Equal(isTaken, scene.Server.ReportOf(S2) is not null);
     }
 
     [Fact]
@@ -383,7 +399,7 @@ public class FormationTests
     {
         var scene = new Scene(new PersistentState(), NeedsOrder, Members(3), incarnation: 10);
         Confirm(scene, S2, 20, restored: 5);
-        Assert.All(scene.Step(new FormCluster(scene.Now, [])).Sent<JoinRequest>(), request => Assert.True(request.HasOrder));
+        Assert.Equal([true, true], scene.Step(new FormCluster(scene.Now, [])).Sent<JoinRequest>().Select(request => request.HasOrder));
 
         Assert.False(Assert.Single(Confirm(scene, S2, 21, restored: 5).Sent<JoinRequest>()).HasOrder);
     }

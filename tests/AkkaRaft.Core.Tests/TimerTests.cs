@@ -45,9 +45,12 @@ public class TimerTests
     {
         var scene = Scene.FollowerOf(S2, term: 1);
         scene.Pass(200);
-        scene.Step(new TimerElapsed(TimeSpan.Zero, RaftTimer.Heartbeat)).ShouldBe();
+        scene.Step(new TimerElapsed(scene.Now, RaftTimer.Heartbeat)).ShouldBe();
 
-        Assert.Equal("PreCandidate in term 1, leader none", EffectText.Of(scene.Step(new TimerElapsed(scene.Now, RaftTimer.Election))[0]));
+        // The server has already seen the time of its deadline, so this timer is not early.
+        var effects = scene.Step(new TimerElapsed(TimeSpan.Zero, RaftTimer.Election));
+
+        Assert.Equal("PreCandidate in term 1, leader none", EffectText.Of(effects[0]));
     }
 
     [Fact]

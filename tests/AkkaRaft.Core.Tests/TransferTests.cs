@@ -68,15 +68,17 @@ public class TransferTests
         scene.Transfer(9, S2).ShouldBe("to s2: timeout now, term 2");
     }
 
-    [Fact]
-    public void A_server_that_has_not_replied_recently_is_not_chosen()
+    [Theory]
+    [InlineData("s2")]
+    [InlineData("s3")]
+    public void A_server_that_has_not_replied_recently_is_not_chosen(string responder)
     {
         var scene = Scene.ReadyLeader(members: 3);
         scene.Pass(150);
-        scene.Accept(S2, 1);
+        scene.Accept(new ServerId(responder), 1);
         scene.Pass(100);
 
-        scene.Transfer(9).ShouldBe("to s2: timeout now, term 2");
+        scene.Transfer(9).ShouldBe($"to {responder}: timeout now, term 2");
     }
 
     [Fact]
