@@ -104,6 +104,19 @@ public class DurabilityTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void Requests_for_votes_wait_until_the_term_is_durable(bool preVote)
+    {
+        var scene = Scene.Follower(term: 1, options: Settings with { PreVote = preVote });
+        scene.Receive(scene.Append(S2, 0, 0, Nothing, term: 2));
+
+        Assert.Empty(scene.ElectionTimeout().OfType<Send>());
+
+        Assert.Contains(scene.DiskCatchesUp(), effect => effect is Send { Message: PreVote or RequestVote });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public void Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed(bool preVote)
     {
         // Regression: they were sent once the disk caught up, even if the server had since learned that it was no longer a voter.
@@ -116,18 +129,20 @@ public class DurabilityTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Nor_are_they_once_a_snapshot_shows_that_the_server_no_longer_votes(bool preVote)
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Nor_are_they_once_a_snapshot_shows_that_the_server_no_longer_votes(bool preVote, bool isVoter)
     {
         var scene = Scene.Follower(term: 1, options: Settings with { PreVote = preVote });
-        var snapshot = Snapshot(9, 2, ClusterConfiguration.Of(S2, S3), size: 3);
+        var snapshot = Snapshot(9, 2, isVoter ? Members(3) : ClusterConfiguration.Of(S2, S3), size: 3);
         scene.Receive(new InstallSnapshot(S2, S1, T(2), snapshot, 0, new byte[3], 1));
         scene.ElectionTimeout();
 
         scene.Step(new SnapshotReceived(scene.Now, snapshot));
 
-        Assert.DoesNotContain(scene.DiskCatchesUp(), effect => effect is Send { Message: PreVote or RequestVote });
+        Assert.Equal(isVoter, scene.DiskCatchesUp().Any(effect => effect is Send { Message: PreVote or RequestVote }));
     }
 
     [Fact]

@@ -144,8 +144,10 @@ public class ElectionTests
         var scene = Scene.Candidate(term: 3, options: Plain);
 
         scene.Receive(new RequestVoteReply(S2, S1, T(2), true)).ShouldBe();
-
         Assert.Equal(RaftRole.Candidate, scene.Server.Role);
+
+        scene.Receive(new RequestVoteReply(S2, S1, T(3), true));
+        Assert.Equal(RaftRole.Leader, scene.Server.Role);
     }
 
     [Theory]

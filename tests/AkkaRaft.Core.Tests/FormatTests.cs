@@ -79,6 +79,7 @@ public class FormatTests
 
         Assert.Empty(FormatsIn(Answer(scene, S2, New)));
         Assert.Empty(FormatsIn(Answer(scene, S3, Old)));
+        Assert.Equal([New], FormatsIn(Answer(scene, S3, New)));
     }
 
     [Fact]

@@ -25,18 +25,20 @@ public class PreVoteTests
     }
 
     /// <summary>Regression: two servers without data, one of them waiting to be added, elected a leader (simulation seed 162).</summary>
-    [Fact]
-    public void A_server_that_waits_to_be_added_votes_for_nobody()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_server_that_waits_to_be_added_votes_for_nobody(bool isAdded)
     {
-        var scene = new Scene(new PersistentState());
+        var scene = new Scene(isAdded ? Disk(Members(3)) : new PersistentState());
         scene.DiskCatchesUp();
 
         var asked = scene.Receive(new PreVote(S2, S1, T(1), new LogIndex(5), T(1)));
-        var effects = scene.Receive(new RequestVote(S2, S1, T(2), new LogIndex(5), T(1), false));
+        scene.Receive(new RequestVote(S2, S1, T(2), new LogIndex(5), T(1), false));
 
-        Assert.DoesNotContain(asked.OfType<Send>(), send => send.Message is PreVoteReply { Granted: true });
-        Assert.Null(scene.Server.VotedFor);
-        Assert.DoesNotContain(effects.OfType<Send>(), send => send.Message is RequestVoteReply { Granted: true });
+        Assert.Equal(isAdded, Assert.Single(asked.Sent<PreVoteReply>()).Granted);
+        Assert.Equal(isAdded ? S2 : null, scene.Server.VotedFor);
+        Assert.Equal(isAdded, Assert.Single(scene.DiskCatchesUp().Sent<RequestVoteReply>()).Granted);
     }
 
     [Fact]

@@ -222,17 +222,19 @@ public class ReceivedSnapshotTests
         Assert.Empty(scene.DiskCatchesUp().Sent<InstallSnapshotReply>());
     }
 
-    [Fact]
-    public void A_follower_with_a_full_disk_does_not_serve_from_a_snapshot_that_it_knows_to_be_old()
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(9000, false)]
+    public void A_follower_with_a_full_disk_does_not_serve_from_a_snapshot_that_it_knows_to_be_old(long leaderCommit, bool serves)
     {
         var scene = Scene.ReadyFollower();
-        scene.Receive(new AppendEntries(S2, S1, T(1), I(9), T(1), [], LeaderCommit: I(9000), HeartbeatSequence: 1));
+        scene.Receive(new AppendEntries(S2, S1, T(1), I(9), T(1), [], I(leaderCommit), HeartbeatSequence: 1));
         PartsOf(scene);
         scene.DiskIsFull();
 
         scene.Step(new SnapshotReceived(scene.Now, Nine));
 
-        Assert.Equal((I(9), false), (scene.Server.CommitIndex, scene.Server.Serves));
+        Assert.Equal((I(9), serves), (scene.Server.CommitIndex, scene.Server.Serves));
     }
 
     private static IReadOnlyList<RaftEffect> Part(Scene scene, long offset) =>

@@ -24,6 +24,9 @@ public class ReplacementTests
         cluster.RunFor(TimeSpan.FromSeconds(10));
 
         Assert.Equal((term, RaftRole.Leader), (cluster[leader].CurrentTerm, cluster[leader].Role));
+
+        // It can have learned this only from a reply to its campaign.
+        Assert.Equal(UnhealthyReasons.Removed, cluster[removed].UnhealthyReasons);
     }
 
     [Fact]

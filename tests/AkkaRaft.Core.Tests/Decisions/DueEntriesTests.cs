@@ -107,10 +107,13 @@ public class DueEntriesTests
     [Fact]
     public void A_server_that_is_stopping_fires_no_timer()
     {
-        var scene = Leader(new StateMachineProfile());
-        scene.Step(new Stopping(scene.Now));
+        var running = Leader(new StateMachineProfile());
+        var stopping = Leader(new StateMachineProfile());
+        var due = new Applied(running.Now, I(1)) { State = new StateSummary { FirstDue = default(DateTime) } };
+        stopping.Step(new Stopping(stopping.Now));
 
-        Assert.Empty(scene.Step(new Applied(scene.Now, I(1)) { State = new StateSummary { FirstDue = default(DateTime) } }));
+        Assert.Empty(stopping.Step(due));
+        Assert.Equal(FireTimer.Instance, Assert.Single(Entries(running.Step(due))).Payload);
     }
 
     private static Scene Leader(StateMachineProfile profile)
