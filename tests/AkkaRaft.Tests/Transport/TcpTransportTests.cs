@@ -1,11 +1,15 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Configuration;
 using Akka.Event;
+using AkkaRaft.Testing;
 using AkkaRaft.Transport;
+using Google.Protobuf;
 
 namespace AkkaRaft.Tests.Transport;
 
@@ -42,7 +46,9 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     [MemberData(nameof(Pairs))]
     public async Task Messages_of_all_sizes_arrive_whole_and_in_order_and_are_answered(Io here, Io there, bool hasTls)
     {
-        var echo = EchoOf(_systems.Start("one", here, hasTls ? "node1" : null), _systems.Start("two", there, hasTls ? "node2" : null));
+        var one = _systems.Start("one", here, hasTls ? "node1" : null);
+        var two = _systems.Start("two", there, hasTls ? "node2" : null);
+        var echo = EchoOf(one, two);
 
         foreach (var length in new[] { 0, 1, 100, 4095, 70_000, 1_500_000 })
         {
@@ -52,6 +58,15 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
         var answers = await Task.WhenAll(Enumerable.Range(0, 5000).Select(number => echo.Ask<int>(number, Timeout)));
         Assert.Equal(Enumerable.Range(0, 5000), answers);
+
+        // Each Ask gets its own answer in any order of delivery, so only a receiver can tell that order.
+        ConcurrentQueue<int> arrived = new();
+        two.ActorOf(actor => actor.Receive<int>((number, _) => arrived.Enqueue(number)), "recorder");
+        var recorder = one.ActorSelection($"{AddressOf(two)}/user/recorder");
+        Array.ForEach(answers, number => recorder.Tell(number));
+
+        await Eventually.IsTrueAsync("all numbers", () => arrived.Count >= answers.Length);
+        Assert.Equal(answers, arrived);
     }
 
     /// <summary>More than any buffer of the socket holds, so that it is sent in parts.</summary>
@@ -116,9 +131,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
         using var anonymous = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await anonymous.ConnectAsync(IPAddress.Loopback, AddressOf(two).Port!.Value);
-        var length = new byte[4];
-        BinaryPrimitives.WriteInt32LittleEndian(length, FrameBytes + 1);
-        await anonymous.SendAsync(length);
+        await anonymous.SendAsync(LengthPrefix(FrameBytes + 1));
 
         Assert.Equal(0, await ReadToEndAsync(anonymous));
         Assert.Equal("after", await echo.Ask<string>("after", Timeout));
@@ -145,15 +158,25 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     [Trait("Lane", "ci")]
     public async Task A_peer_that_reads_nothing_holds_nobody_up()
     {
-        var one = Started("one");
-        using var deaf = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        deaf.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        deaf.Listen();
-        var lost = one.ActorSelection($"akka.tcp://deaf@127.0.0.1:{((IPEndPoint)deaf.LocalEndPoint!).Port}/user/echo");
+        // The buffers of both sockets together hold only a part of the first message.
+        const int bufferBytes = 64 * 1024;
+        var one = Started("one", more: $"akka.remote.dot-netty.tcp.send-buffer-size = {bufferBytes}b");
+        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.ReceiveBufferSize = bufferBytes;
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        var port = ((IPEndPoint)listener.LocalEndPoint!).Port;
+        var lost = one.ActorSelection($"akka.tcp://deaf@127.0.0.1:{port}/user/echo");
         for (var number = 0; number < 100; number++)
         {
             lost.Tell(new string('x', 1_000_000));
         }
+
+        // Akka writes no message before the peer has answered its handshake. That handshake alone is far below 1 KB.
+        using var deaf = await listener.AcceptAsync().WaitAsync(Timeout);
+        var greeting = Frames.Greeting(new Address("tcp", "deaf", "127.0.0.1", port), uid: 1).ToByteArray();
+        await deaf.SendAsync((byte[])[.. LengthPrefix(greeting.Length), .. greeting]);
+        await Eventually.IsTrueAsync("the start of the first message", () => deaf.Available > 1024);
 
         var echo = EchoOf(one, Started("two"));
 
@@ -252,6 +275,13 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     };
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
+
+    private static byte[] LengthPrefix(int frameBytes)
+    {
+        var prefix = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(prefix, frameBytes);
+        return prefix;
+    }
 
     private static async Task<int> ReadToEndAsync(Socket socket)
     {
