@@ -173,7 +173,11 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         await client.SendAsync($"{Node}/user/raft", Serialize(new GetStatus()), Me, sequence: 5);
 
         Assert.Equal(5ul, (await client.ReadContainerAsync()).Acknowledgement.UpTo);
-        Assert.Empty(_received);
+
+        // The acknowledgement could overtake a delivery. An ordinary message to the same actor cannot.
+        await client.SendAsync($"{Node}/user/raft", Serialize(new GetStatus { Id = 2 }), Me);
+        await Eventually.IsTrueAsync("the ordinary message", () => _received.Any(each => each.Message is GetStatus { Id: 2 }));
+        Assert.Single(_received);
     }
 
     [Fact]

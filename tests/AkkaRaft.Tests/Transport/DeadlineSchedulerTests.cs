@@ -55,7 +55,10 @@ public sealed class DeadlineSchedulerTests : IDisposable
         Timers.ScheduleOnce(5 * Soon, () => _ran.Add("end"));
 
         Assert.DoesNotContain("cancelled", RestUpTo("end"));
-        Assert.Empty(_ran);
+
+        // The repeating timer would be due again before this one.
+        Timers.ScheduleOnce(2 * Soon, () => _ran.Add("later"));
+        Assert.Equal("later", Next());
     }
 
     [Fact]
