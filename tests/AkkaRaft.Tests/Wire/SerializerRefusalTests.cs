@@ -61,6 +61,29 @@ public sealed class SerializerRefusalTests : IDisposable
     }
 
     [Fact]
+    public void The_same_messages_with_numbers_in_range_are_accepted()
+    {
+        var time = new LogEntry(new LogIndex(1), new Term(1), new TimeEntry(TimedPart.StateMachine, TimeSpan.Zero));
+        RaftMessage[] messages =
+        [
+            new PreVote(Node1, Node2, default, default, default),
+            new RequestVote(Node1, Node2, default, default, default, false),
+            new AppendEntries(Node1, Node2, default, default, default, [], default, 0),
+            new AppendEntries(Node1, Node2, default, default, default, [new LogEntry(new LogIndex(1), default, NoOp.Instance)], default, 0),
+            new AppendEntries(Node1, Node2, default, default, default, [time], default, 0),
+            new AppendEntriesReply(Node1, Node2, default, 0, true, default, default, default, default),
+            new AppendEntriesReply(Node1, Node2, default, 0, false, default, default, default, default),
+            new InstallSnapshot(Node1, Node2, default, SomeSnapshot, 0, default, 0),
+            new InstallSnapshot(Node1, Node2, default, SomeSnapshot, SomeSnapshot.SizeBytes - 2, new byte[2], 0),
+            new InstallSnapshotReply(Node1, Node2, default, default, 0, false, 0),
+            new ReadIndexRequest(Node1, Node2, default, 0),
+            new ReadIndexReply(Node1, Node2, default, 0, default),
+        ];
+
+        Assert.All(messages, message => Assert.IsAssignableFrom<PeerMessage>(RoundTrip(Peer(message))));
+    }
+
+    [Fact]
     public void A_configuration_that_contradicts_itself_is_refused()
     {
         var bytes = JournalRecord.Seal(new Proto.Bootstrapped

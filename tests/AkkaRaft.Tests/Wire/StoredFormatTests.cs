@@ -64,24 +64,40 @@ public sealed class StoredFormatTests : IDisposable
         ForAll(StoredValues.OtherRecords, record => Assert.Equal(record, ReadBack(record)));
 
     [Fact]
-    public void A_proposal_is_refused_or_comes_back() => ForAll(StoredValues.Requested, count: 1000, assert: entry =>
+    public void A_proposal_is_refused_or_comes_back()
     {
-        var request = new ProposeRequest(entry);
-        if (RequestRanges.WhyNotStorable(request) is null)
+        var accepted = 0;
+
+        ForAll(StoredValues.Requested, count: 1000, assert: entry =>
         {
-            Assert.Equal(request, ReadBack(new ClientMessage(request)).Requests[0]);
-        }
-    });
+            var request = new ProposeRequest(entry);
+            if (RequestRanges.WhyNotStorable(request) is null)
+            {
+                Assert.Equal(request, ReadBack(new ClientMessage(request)).Requests[0]);
+                accepted++;
+            }
+        });
+
+        Assert.InRange(accepted, 1, 999);
+    }
 
     [Fact]
-    public void A_membership_change_is_refused_or_comes_back() => ForAll(StoredValues.MemberChanges, count: 500, assert: change =>
+    public void A_membership_change_is_refused_or_comes_back()
     {
-        var request = new ChangeMembersRequest([change]);
-        if (RequestRanges.WhyNotStorable(request) is null)
+        var accepted = 0;
+
+        ForAll(StoredValues.MemberChanges, count: 500, assert: change =>
         {
-            Assert.Equal([change], ((ChangeMembersRequest)ReadBack(new ClientMessage(request)).Requests[0]).Changes);
-        }
-    });
+            var request = new ChangeMembersRequest([change]);
+            if (RequestRanges.WhyNotStorable(request) is null)
+            {
+                Assert.Equal([change], ((ChangeMembersRequest)ReadBack(new ClientMessage(request)).Requests[0]).Changes);
+                accepted++;
+            }
+        });
+
+        Assert.InRange(accepted, 1, 499);
+    }
 
     [Fact]
     public void A_snapshot_comes_back() => ForAll(Snapshots, count: 100, assert: snapshot =>
