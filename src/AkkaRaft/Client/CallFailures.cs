@@ -120,7 +120,7 @@ internal sealed class CallFailures(IServerView contacts, SessionKeeper session, 
     {
         { Path: null, LastAnswer: null } => "no server has answered",
         { Path: null, WhyNotFormed: { } why } => why,
-        { Path: null } => "no leader was found. An election is in progress, or a majority of the members is unreachable",
+        { Path: null } => $"no leader was found. {Rejections.WhyNoLeader}",
         var leader when session.HasAskedToOpen && call.InSession is null => $"{leader.Id} did not open a session in time",
         var leader => $"{leader.Id}, the last known leader, is not responding",
     };

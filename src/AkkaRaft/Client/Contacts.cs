@@ -308,7 +308,9 @@ internal sealed class Contacts : IServerView
     public RequestDiagnostics Diagnostics(TimeSpan askedAt, TimeSpan now)
     {
         // Report only contacts that failed to answer a recent probe. The others may have recovered.
-        var unanswered = _byPath.Where(pair => pair.Value.AskedAt >= askedAt - MembersSuffice).Select(pair => pair.Key);
+        var unanswered = _byPath.Values
+            .Where(contact => contact.AskedAt >= askedAt - MembersSuffice && !HasAnsweredSinceProbe(contact))
+            .Select(contact => contact.Path);
         var unresponsive = Leader.UnresponsiveMembers.Select(member => member.Value);
         return new RequestDiagnostics(Leader.LastAnswer, Leader.Term, Leader.Id, [.. unanswered, .. unresponsive], now - askedAt)
         {
@@ -321,6 +323,9 @@ internal sealed class Contacts : IServerView
             ],
         };
     }
+
+    /// <summary>A request's answer can overtake that of a probe. Servers in one process share an address, so the path must match.</summary>
+    private bool HasAnsweredSinceProbe(Contact contact) => contact.HeardAt >= contact.AskedAt && contact.Path == Leader.LastAnswerPath;
 
     private IReadOnlyList<string> ConnectionFailuresOf(Contact contact, TimeSpan now)
     {

@@ -32,6 +32,9 @@ internal sealed class KnownLeader(HistoryChoice histories)
 
     public ServerId? LastAnswer { get; set; }
 
+    /// <summary>The path of <see cref="LastAnswer"/>, if that is a known member.</summary>
+    public string? LastAnswerPath => _members.FirstOrDefault(member => member.Id == LastAnswer)?.ContactPath;
+
     public LogIndex MembersAsOf { get; set; }
 
     public IReadOnlyList<ServerId> UnresponsiveMembers { get; private set; } = [];

@@ -5,6 +5,9 @@ namespace AkkaRaft.Client;
 /// <summary>What a client makes of a rejection: whether to retry, and how to explain it.</summary>
 internal static class Rejections
 {
+    public const string WhyNoLeader =
+        "An election is in progress, a majority of the members is unreachable, or the members have restarted and wait for a missing one";
+
     public static bool IsFinal(this Rejection rejection) => rejection.Reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
             or RejectionReason.StateMachineHalted or RejectionReason.TransferFailed or RejectionReason.CommandFailed
@@ -19,7 +22,7 @@ internal static class Rejections
         var words = rejected.Reason switch
         {
             RejectionReason.NoLeaderKnown =>
-                $"{server} has no leader. An election is in progress, or a majority of the members is unreachable",
+                $"{server} has no leader. {WhyNoLeader}",
             RejectionReason.NotLeader => $"{server} is not the leader. The leadership may be changing, so try again",
             RejectionReason.Overloaded =>
                 $"{server} is overloaded. Reduce the load, and check that its followers and its state machine keep up",

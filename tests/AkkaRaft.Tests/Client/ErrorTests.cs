@@ -11,6 +11,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
 {
     [Theory]
     [InlineData(RejectionReason.NoLeaderKnown, "has no leader")]
+    [InlineData(RejectionReason.NoLeaderKnown, "have restarted and wait for a missing one")]
     [InlineData(RejectionReason.NotLeader, "is not the leader")]
     [InlineData(RejectionReason.Overloaded, "Reduce the load")]
     [InlineData(RejectionReason.TooLarge, "max-command-size")]
@@ -89,6 +90,25 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
         Assert.Equal(RejectionReason.NoLeaderKnown, failure.Reason);
         Assert.Contains("no server has answered", failure.Message);
         Assert.Contains("no answer from akka://test/user/nobody", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_server_whose_refusal_overtakes_a_probe_is_not_called_unresponsive()
+    {
+        var cluster = new ScriptedCluster { History = 1 };
+        var script = ScriptedServer.PropsOf((_, attempt) => attempt == 2 ? ScriptedServer.Refuse(RejectionReason.TooLarge) : null, cluster);
+        Sys.ActorOf(script, ScriptedServer.Id.Value);
+        using var client = CreateClient(settings => settings with { Session = false }, ScriptedServer.Address);
+        var unanswered = client.ProposeAsync<string?>("x");
+        await Await(() => cluster.AskedFor.Count == 1, "the first command to arrive");
+        cluster.AnswersProbes = false;
+        await Advance(TimeSpan.FromSeconds(1));
+
+        var refusal = await Fails<ProposalRejectedException>(client.ProposeAsync<string?>("y"));
+
+        Assert.Equal(RejectionReason.TooLarge, refusal.Reason);
+        Assert.DoesNotContain(ScriptedServer.Address, refusal.Diagnostics.Unresponsive);
+        Assert.Contains(ScriptedServer.Address, (await Fails<ProposalIndeterminateException>(unanswered)).Diagnostics.Unresponsive);
     }
 
     [Fact]

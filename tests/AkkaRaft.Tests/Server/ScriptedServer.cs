@@ -22,7 +22,7 @@ internal sealed class ScriptedServer : ReceiveActor
     {
         _cluster = cluster;
         var tries = 0;
-        Receive<GetStatus>(status => Sender.Tell(new StatusAnswer(status.Id, Status)));
+        Receive<GetStatus>(status => Sender.Tell(new StatusAnswer(status.Id, Status)), _ => cluster.AnswersProbes);
         Receive<ClientMessage>(requests =>
         {
             if (requests.History != 0 && requests.History != cluster.History)
@@ -88,6 +88,8 @@ internal sealed class ScriptedCluster
     public Term Term { get; set; } = ScriptedServer.SomeTerm;
 
     public long History { get; set; }
+
+    public bool AnswersProbes { get; set; } = true;
 
     /// <summary>The history in which the cluster was formed, if it has been restored since.</summary>
     public long? RestoredFrom { get; set; }
