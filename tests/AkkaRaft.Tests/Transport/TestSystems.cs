@@ -54,12 +54,14 @@ internal sealed class TestSystems : IDisposable
     /// <summary>Starts a system. It uses TLS if <c>certificate</c> names the owner of one.</summary>
     public ActorSystem Start(string name, Io io, string? certificate, string more = "")
     {
+        // The kernel reuses ephemeral ports, and another test's system may still be dialing one. That would add a warning here.
+        var port = Ports.Free(1)[0];
         var config = ConfigurationFactory.ParseString(more).WithFallback(
             $$"""
             akka {
               loglevel = WARNING, stdout-loglevel = OFF, loggers = [], log-dead-letters = off
               actor.provider = remote
-              remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, tcp-reuse-addr = off, maximum-frame-size = {{FrameBytes}}b }
+              remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}}, tcp-reuse-addr = off, maximum-frame-size = {{FrameBytes}}b }
               remote.dot-netty.tcp.enable-ssl = {{(certificate is null ? "off" : "on")}}
               remote.retry-gate-closed-for = 100 ms
             }
