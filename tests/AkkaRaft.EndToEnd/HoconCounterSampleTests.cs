@@ -63,6 +63,9 @@ public sealed class HoconCounterSampleTests : IDisposable
         thirdAgain.Dispose();
         Directory.Delete(DataOf(3), recursive: true);
         Directory.Move($"{DataOf(3)}-copy", DataOf(3));
+
+        // Node 1 may have saved what node 3 has acknowledged. Node 3 could then be the one that stops, as an old copy.
+        File.Delete(Path.Combine(DataOf(1), PromiseFile.Name));
         using var secondAgain = Start(2);
         using var thirdFromCopy = Start(3);
         await AwaitWriteAsync(secondAgain, node: 2);

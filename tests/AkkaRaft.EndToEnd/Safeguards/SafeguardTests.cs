@@ -479,6 +479,9 @@ public sealed class SafeguardTests
     {
         await FillAsync(nodes);
         await nodes.RollBackTwoWritesAsync();
+
+        // Node 0 may have saved what node 2 has acknowledged. Node 2 could then be the one that stops, as an old copy.
+        File.Delete(Path.Combine(nodes.DirectoryOf(0), PromiseFile.Name));
         nodes.Launch(1);
         nodes.Launch(2);
         await nodes.AwaitLiveAsync(1);
