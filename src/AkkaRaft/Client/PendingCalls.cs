@@ -155,22 +155,7 @@ internal sealed class PendingCalls
     }
 
     /// <summary>Offers each waiting call to the sender in turn. Those for which it returns false keep waiting, in their order.</summary>
-    public void SendWaiting(Predicate<Call> trySend)
-    {
-        // RemoveAll would allocate a closure around the sender's for each batch.
-        var kept = 0;
-        for (var next = 0; next < _waiting.Count; next++)
-        {
-            var call = _waiting[next];
-            if (!call.IsDone && !trySend(call))
-            {
-                _waiting[kept] = call;
-                kept++;
-            }
-        }
-
-        _waiting.RemoveRange(kept, _waiting.Count - kept);
-    }
+    public void SendWaiting(Predicate<Call> trySend) => _waiting.RemoveAll(call => call.IsDone || trySend(call));
 
     /// <summary>Lets the waiting calls go at once, and resets their delays.</summary>
     public void EndBackoffs() => _waiting.ForEach(call => call.Backoff = default);
