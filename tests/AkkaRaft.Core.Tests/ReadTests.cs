@@ -174,7 +174,7 @@ public class ReadTests
 
     /// <summary>With check-quorum, such a leader steps down before it sees the read. Here only its unconfirmed round stops it.</summary>
     [Fact]
-    public void Nor_does_one_that_still_believes_that_it_leads()
+    public void A_cut_off_leader_that_has_not_stepped_down_serves_no_read()
     {
         var cluster = new ScriptedCluster(3, new ProtocolOptions { CheckQuorum = false });
         cluster.Elect(S1);
