@@ -444,7 +444,7 @@ public sealed class RaftClient : IDisposable
         catch (SerializationException cause)
         {
             var why = $"its result cannot be read: {cause.Message}";
-            throw new QueryFailedException(why, outcome.Diagnostics, cause: cause) { IsFinal = true };
+            throw new QueryFailedException(why, outcome.Diagnostics, cause: cause) { IsFinal = !Core.Engine.OutOfMemory.IsCauseOf(cause) };
         }
     }
 

@@ -68,8 +68,13 @@ internal sealed class RegionClient(
         }
     }
 
-    public void OnAnswer(int number, object message)
+    public void OnAnswer(NodeId from, int number, object message)
     {
+        if ((message as Answers)?.Confirm() is { } receipt)
+        {
+            Outbox.Add(from, number, receipt);
+        }
+
         if (!_groups.TryGetValue(number, out var group))
         {
             return;

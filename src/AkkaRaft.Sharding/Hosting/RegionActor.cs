@@ -24,7 +24,7 @@ namespace AkkaRaft.Sharding.Hosting;
 /// Akka keeps the order of one sender's messages. A retry after a failover could change it, so a sender's next message for an entity waits
 /// for the outcome of the previous one. It is rejected if that takes longer than a call may. Each group has its own limit.
 /// </remarks>
-internal sealed class RegionActor : ReceiveActor
+internal sealed class RegionActor : ReceiveActor, IWithTimers
 {
     /// <summary>The name of the child that is the actor of the node, or of the proxy.</summary>
     public const string NodeName = "node";
@@ -41,7 +41,7 @@ internal sealed class RegionActor : ReceiveActor
     private readonly EntityShares[] _shares;
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly ClientPermissions _clientPermissions = ClientPermissions.Of(Context.System);
-    private readonly ReplyBacklog _backlog = new(Context);
+    private readonly ReplyBacklog _backlog;
 
     /// <summary>For each sender and entity, the request that is in progress, and then those that wait for it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
@@ -58,11 +58,14 @@ internal sealed class RegionActor : ReceiveActor
         _region = region;
         _requests = requests;
         _timeout = settings.Timeout;
+        _backlog = new ReplyBacklog(Context, Timers);
         _shares = [.. Enumerable.Range(0, region.Groups).Select(group => new EntityShares(group, settings.MaxPendingRequests))];
 
         // A spec's region has no node to wait for.
         Become(region.HasStarted ? Running : Starting);
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -94,12 +97,15 @@ internal sealed class RegionActor : ReceiveActor
                 Reply(lane.Sender, reply with { CorrelationId = request.CorrelationId });
             }
         }
+
+        _backlog.End();
     }
 
     /// <summary>The node is opening its data, which may take as long as an outage of its database.</summary>
     private void Starting()
     {
         Receive<StartNode>(OnStartNode);
+        Receive<CheckBacklog>(_backlog.OnCheck);
         Receive<Raft.Request>(request => RejectWhileStarting(request.CorrelationId));
         Receive<AskMessage>(request => RejectWhileStarting(request.CorrelationId));
 
@@ -119,6 +125,7 @@ internal sealed class RegionActor : ReceiveActor
     {
         Receive<RequestEnded>(OnEnded);
         Receive<ActorIdentity>(_backlog.OnProbeAnswered);
+        Receive<CheckBacklog>(_backlog.OnCheck);
         Receive<Drain>(_ => OnDrain());
         Receive<BackupEnded>(ended => _node.Tell(ended));
         Receive<RegionRequest>(OnRegionRequest);
@@ -337,7 +344,15 @@ internal sealed class RegionActor : ReceiveActor
     {
         if (!sender.IsNobody() && !sender.Equals(Context.System.DeadLetters))
         {
-            sender.Tell(reply is Raft.Reply known ? _backlog.Pass(known, sender) : reply);
+            if (reply is Raft.Reply known)
+            {
+                _backlog.Send(known, sender, ReplyBacklog.MaxWait);
+            }
+            else
+            {
+                sender.Tell(reply);
+            }
+
             return;
         }
 

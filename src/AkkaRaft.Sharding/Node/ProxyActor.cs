@@ -100,7 +100,7 @@ internal sealed class ProxyActor : LinkActor
     {
         if (message is Answers or StatusAnswer)
         {
-            Client.OnAnswer(group, message);
+            Client.OnAnswer(from, group, message);
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class ReplicaRouter(
                 core.OnHeard(local, from);
                 break;
             case Answers or StatusAnswer:
-                client.OnAnswer(group, message);
+                client.OnAnswer(from, group, message);
                 break;
             case ClientMessage or ServerRequest:
                 Serve(new Recipient(from), group, message);
@@ -57,7 +57,7 @@ internal sealed class ReplicaRouter(
             var receiver = message is GetStatus ? replica.Supervisor : replica.Server ?? replica.Supervisor;
             receiver.Tell(message, replica.RefOf(caller));
         }
-        else if (message is ClientMessage requests)
+        else if (message is ClientMessage { Receipt: 0 } requests)
         {
             var absent = FailureAnswer.Rejected(Term.Zero, RejectionReason.NotAMember);
             var answers = requests.Requests.Select(request => absent with { Id = request.Id });

@@ -237,6 +237,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void OnAnswers(Answers answers, AnswerSource source)
     {
+        if (answers.Confirm() is { } receipt)
+        {
+            source.Reply(receipt, Self);
+        }
+
         if (_contacts.IsOfCluster(answers.ClusterId, source.Server))
         {
             _lastAnswer = Now;

@@ -404,4 +404,8 @@ internal readonly record struct ServerTarget(ICanTell Target, Address? Gateway =
 internal readonly record struct AnswerSource(IActorRef Sender, ActorPath Server, long? Link = null)
 {
     public bool IsAliasOf(RaftStatus status) => Server.Address.HasGlobalScope && $"{Server.Address}" != status.Address;
+
+    /// <summary>Sends a message back on the way that the answer has come.</summary>
+    public void Reply(IRaftWireMessage message, IActorRef self) =>
+        Sender.Tell(Link is null ? message : new Relayed(Server.ToSerializationFormat(), message), self);
 }

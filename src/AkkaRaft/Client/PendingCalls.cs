@@ -391,6 +391,7 @@ internal sealed class PendingCalls
         {
             Id = call.Id,
             MaxAnswerBytes = _settings.MaxAnswerBytes,
+            SendsReceipts = true,
             TimeLeft = ClientRequest.TimeUntil(call.Deadline, now),
             Timeout = call.Timeout ?? _settings.Timeout,
             GivesUpEarlyBy = call.GivesUpAt is { } at && at < call.Deadline ? call.Deadline - at : TimeSpan.Zero,

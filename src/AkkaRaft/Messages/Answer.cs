@@ -9,6 +9,15 @@ internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer>
 {
     /// <summary>The largest command or query that fits into the server's frame, in bytes. It is 0 if that is unknown.</summary>
     public int MaxRequestBytes { get; init; }
+
+    /// <summary>The number that the client must send back as <see cref="ClientMessage.Receipt"/>, or 0.</summary>
+    public long Receipt { get; init; }
+
+    /// <summary>Whether a result that several items have is serialized only once.</summary>
+    public bool SharesResults { get; init; }
+
+    /// <summary>Returns the message that tells the server that these answers have arrived, or null if it needs none.</summary>
+    public ClientMessage? Confirm() => Receipt == 0 ? null : new ClientMessage { Receipt = Receipt };
 }
 
 /// <summary>A server's answer to the request with this id.</summary>
@@ -34,7 +43,11 @@ internal abstract record Answer(long Id)
 internal sealed record ResultAnswer(long Id, LogIndex Index, Payload? Result, SessionId? OpenedSession = null) : Answer(Id);
 
 /// <summary>The request ran, but its result cannot be delivered.</summary>
-internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why, bool TimedOut = false) : Answer(Id);
+internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why, bool TimedOut = false) : Answer(Id)
+{
+    /// <summary>Whether the server ran out of memory, so that another attempt may succeed. It is not serialized.</summary>
+    public bool LacksMemory { get; init; }
+}
 
 /// <summary>Tells the client that its blocking query is waiting at the server. The final answer follows later.</summary>
 internal sealed record WaitingAnswer(long Id, TimeSpan AtMost) : Answer(Id);

@@ -23,6 +23,9 @@ internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Request
     /// <summary>How many requests the client has rejected for overload since its last report. The server only counts them.</summary>
     public int Shed { get; init; }
 
+    /// <summary>The <see cref="Answers.Receipt"/> of the last answers that the client has got, or 0.</summary>
+    public long Receipt { get; init; }
+
     /// <summary>Packs requests into messages of up to <c>maxBytes</c>. A larger request gets its own message.</summary>
     public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId, long history)
     {

@@ -29,6 +29,9 @@ internal abstract record ClientRequest
     /// </summary>
     public bool IsUrgent { get; init; }
 
+    /// <summary>Whether the client confirms large results, and can read one that several answers share.</summary>
+    public bool SendsReceipts { get; init; }
+
     /// <summary>The user's command or query, or null for any other request. Only requests that have one wait in queues.</summary>
     public Command? Payload => this switch
     {
@@ -47,8 +50,8 @@ internal abstract record ClientRequest
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>
     public int SizeBytes() => this switch
     {
-        ProposeRequest proposal => 102 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
-        QueryRequest query => 122 + Token.Length + (query.Query?.SizeBytes ?? 0),
+        ProposeRequest proposal => 105 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        QueryRequest query => 125 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
 }

@@ -31,7 +31,7 @@ internal sealed class RequestPipeline(
     /// <summary>Takes a message as a follower does: the batch's writes go to the leader.</summary>
     public void Forward(ClientMessage message, IActorRef client)
     {
-        batch.Add(message, client);
+        Take(message, client);
         if (batch.IsComplete)
         {
             ForwardBatch();
@@ -44,7 +44,7 @@ internal sealed class RequestPipeline(
     /// <summary>Takes a message as a server without a leader does: the batch's writes are rejected.</summary>
     public void Reject(ClientMessage message, IActorRef client)
     {
-        batch.Add(message, client);
+        Take(message, client);
         if (batch.IsComplete)
         {
             forwarder.Reject(batch.TakeWrites());
@@ -57,7 +57,7 @@ internal sealed class RequestPipeline(
     /// <summary>Takes a message as a leader does: the batch's writes go to the admission.</summary>
     public void Admit(ClientMessage message, IActorRef client)
     {
-        batch.Add(message, client);
+        Take(message, client);
 
         // In a region, a leader may wait for more commands.
         if (batch.IsComplete && replica?.Gathers(batch.CanWait) != true)
@@ -135,6 +135,15 @@ internal sealed class RequestPipeline(
     {
         pending.Flush();
         forwarder.Flush();
+    }
+
+    private void Take(ClientMessage message, IActorRef client)
+    {
+        batch.Add(message, client);
+        if (message.Receipt != 0)
+        {
+            stateMachine.Tell(new ReceiptArrived(client, message.Receipt));
+        }
     }
 
     /// <summary>Submits the requests that the admission now has room for. Only on a leader are there commands among them.</summary>

@@ -6,6 +6,7 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
@@ -79,7 +80,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
         catch (SerializationException cause)
         {
-            return new NoResultAnswer(0, index, FailureText.MessageOf(cause));
+            return new NoResultAnswer(0, index, FailureText.MessageOf(cause)) { LacksMemory = OutOfMemory.IsCauseOf(cause) };
         }
     }
 

@@ -75,6 +75,7 @@ internal static partial class ProtoReader
         Overdue = [.. message.Overdue],
         Canceled = [.. message.Canceled],
         Shed = message.Shed,
+        Receipt = message.Receipt,
     };
 
     public static ReportMessage Read(Proto.StateReport report)
@@ -101,11 +102,17 @@ internal static partial class ProtoReader
 
     public static Raft.StatusReply ReadStatusReply(Proto.Status status) => new(Read(status)) { CorrelationId = status.CorrelationId };
 
-    public static Answers Read(Proto.Answers answers) =>
-        new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History))
+    public static Answers Read(Proto.Answers answers)
+    {
+        List<Answer> items = [.. answers.Items.Select(Read)];
+        var sharesResults = SharedResults.RestoreRepeats(answers, items);
+        return new Answers(Server(answers.Server), Term(answers.Term), items, answers.ClusterId, Number(answers.History))
         {
             MaxRequestBytes = answers.MaxRequestBytes,
+            Receipt = answers.Receipt,
+            SharesResults = sharesResults,
         };
+    }
 
     // The position may be negative, which a generated mapping would refuse.
     public static ReadEvents Read(Proto.ReadEvents query) =>
@@ -214,6 +221,7 @@ internal static partial class ProtoReader
             Timeout = Time(request.Timeout),
             GivesUpEarlyBy = Time(request.GivesUpEarlyBy),
             IsUrgent = request.IsUrgent,
+            SendsReceipts = request.SendsReceipts,
         };
     }
 

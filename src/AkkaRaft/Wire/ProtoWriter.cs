@@ -15,7 +15,6 @@ namespace AkkaRaft.Wire;
 internal static partial class ProtoWriter
 {
     public static partial Proto.ClientMessage Write(ClientMessage message);
-    public static partial Proto.Answers Write(Answers answers);
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
 
     [MapperIgnoreTarget(nameof(Proto.Status.CorrelationId))]
@@ -46,6 +45,18 @@ internal static partial class ProtoWriter
     public static int WriteFormat(int format) => format == ClusterFormat.Base ? 0 : format;
 
     public static Proto.StateReport Write(ReportMessage message) => Write(message.Report, message.Route, message.Token.Reveal());
+
+    [UserMapping(Default = true)]
+    public static Proto.Answers Write(Answers answers)
+    {
+        var written = ContentOf(answers);
+        if (answers.SharesResults)
+        {
+            SharedResults.RemoveRepeats(answers, written);
+        }
+
+        return written;
+    }
 
     public static Proto.Relayed Write(Relayed relayed)
     {
@@ -182,6 +193,7 @@ internal static partial class ProtoWriter
         result.Timeout = request.Timeout.Ticks;
         result.GivesUpEarlyBy = request.GivesUpEarlyBy.Ticks;
         result.IsUrgent = request.IsUrgent;
+        result.SendsReceipts = request.SendsReceipts;
         return result;
     }
 
@@ -226,6 +238,7 @@ internal static partial class ProtoWriter
     private static partial Proto.QueryRequest ContentOf(QueryRequest request);
     private static partial Proto.ChangeMembersRequest ContentOf(ChangeMembersRequest request);
     private static partial Proto.GetStatus ContentOf(GetStatus request);
+    private static partial Proto.Answers ContentOf(Answers answers);
     private static partial Proto.NoResult ContentOf(NoResultAnswer answer);
     private static partial Proto.FailureAnswer ContentOf(FailureAnswer answer);
     private static partial Proto.CommandsLost ContentOf(CommandsLost lost);

@@ -101,26 +101,23 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData(TestTls.App, 1, 33)]
-    [InlineData("node2", 1, 33)]
-    [InlineData("node2", 32, 2)]
-    public async Task Answers_stop_only_while_probes_for_32_MiB_are_unanswered(string certificate, int mebibytes, int passed)
+    [InlineData(TestTls.App, true)]
+    [InlineData("node2", true)]
+    [InlineData("node2", false)]
+    public async Task Large_replies_wait_for_the_probes_after_the_earlier_ones(string certificate, bool areProbesAnswered)
     {
-        var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[mebibytes << 20]));
         _node = _systems.Start("node", Io.Loop, "node1");
-        ClientPermissions.Of(_node).Open(_node.ActorOf(
-            (actor, context) =>
-            {
-                var backlog = new ReplyBacklog(context);
-                actor.Receive<ActorIdentity>((identity, _) => backlog.OnProbeAnswered(identity));
-                actor.Receive<GetStatus>((_, _) =>
-                    context.Sender.Tell(Enumerable.Range(0, 40).Count(_ => backlog.Pass(answer, context.Sender) is Raft.Answered)));
-            },
-            "raft"));
-        var server = _systems.Start("app", Io.Sockets, certificate).ActorSelection($"{Node}/user/raft");
+        ClientPermissions.Of(_node).Open(_node.ActorOf(Props.Create(() => new LargeReplies(areProbesAnswered)), "raft"));
+        var app = _systems.Start("app", Io.Sockets, certificate);
+        var replies = new ConcurrentQueue<Raft.Reply>();
+        var asker = app.ActorOf(actor => actor.Receive<Raft.Reply>((reply, _) => replies.Enqueue(reply)));
 
-        Assert.Equal(passed, await server.Ask<int>(new GetStatus(), Eventually.Timeout));
-        Assert.InRange(await server.Ask<int>(new GetStatus(), Eventually.Timeout), 2, passed);
+        app.ActorSelection($"{Node}/user/raft").Tell(new GetStatus(), asker);
+
+        await Eventually.IsTrueAsync("a reply to each query", () => replies.Count == LargeReplies.Count);
+        var answered = replies.Count(reply => reply is Raft.Answered);
+        Assert.InRange(answered, areProbesAnswered ? LargeReplies.Count : 1, areProbesAnswered ? LargeReplies.Count : 168);
+        Assert.Equal(Enumerable.Range(0, LargeReplies.Count), replies.Select(reply => (int)reply.CorrelationId!));
         Assert.Empty(_systems.Warnings);
     }
 
@@ -324,5 +321,29 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
             Manifest = Akka.Serialization.Serialization.ManifestFor(serializer, message),
             Data = ByteString.CopyFrom(serializer.ToBinary(message)),
         };
+    }
+
+    /// <summary>Sends 20 MB at once, which is more than one system may have on its way.</summary>
+    private sealed class LargeReplies : ReceiveActor, IWithTimers
+    {
+        public const int Count = 200;
+
+        public LargeReplies(bool areProbesAnswered)
+        {
+            var backlog = new ReplyBacklog(Context, Timers);
+            var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[100_000]));
+            var maxWait = areProbesAnswered ? Eventually.Timeout : TimeSpan.Zero;
+            Receive<ActorIdentity>(_ => areProbesAnswered, backlog.OnProbeAnswered);
+            Receive<CheckBacklog>(backlog.OnCheck);
+            Receive<GetStatus>(_ =>
+            {
+                for (var number = 0; number < Count; number++)
+                {
+                    backlog.Send(answer with { CorrelationId = number }, Sender, maxWait);
+                }
+            });
+        }
+
+        public ITimerScheduler Timers { get; set; } = null!;
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
@@ -14,8 +15,13 @@ namespace AkkaRaft.Server;
 /// </summary>
 internal sealed class QueryRunner(
     RaftSettings settings, StateMachineFactory stateMachines, UserStateMachine user, BackupService backups, EventFeed events,
-    ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers, RequestGate gate)
+    ReplyBatcher replies, QueryTurns turns, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers, RequestGate gate)
 {
+    /// <summary>Once results of this size have found no room, the other woken queries wait for their turn without running.</summary>
+    private const int MaxDiscardedBytes = 16 << 20;
+
+    private readonly EqualAnswers _equal = new(stateMachines.Codec);
+
     /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
     private readonly SortedSet<WaitingQuery> _waiting = new(WaitingQuery.ByDeadline);
 
@@ -23,29 +29,46 @@ internal sealed class QueryRunner(
 
     private TimeSpan Now => clock.HighResMonotonicClock;
 
-    public void Serve(PendingRequest query)
+    /// <summary>Runs a new query. Returns false if it has to wait for room for its result. Call <see cref="EndBatch"/> afterwards.</summary>
+    public bool Serve(PendingRequest query)
     {
         try
         {
             // An empty query, such as ServerHealth's, only requests the applied index.
             var decoded = query.Message.Payload is { } payload ? stateMachines.Decode(payload, isCommand: false) : null;
-            var result = decoded switch
+            var ready = decoded switch
             {
                 null => new ResultAnswer(0, user.LastApplied, null),
                 TakeBackup backup when !gate.MayAdminister(query, backup) =>
                     new NoResultAnswer(0, user.LastApplied, IAttachedStateMachine.Denied),
                 IUserRequest when RefusalOf(query, decoded) is { } refusal => user.AnswerOf(user.LastApplied, decoded, refusal),
-                _ => Run(decoded),
+                _ => null,
             };
-            replies.Add(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
+            if (ready is null)
+            {
+                return TryAnswerNew(new RepeatableQuery(query, decoded!));
+            }
+
+            replies.Add(query, ready);
         }
         catch (SerializationException cause)
         {
-            replies.Add(query, new NoResultAnswer(0, user.LastApplied, FailureText.MessageOf(cause)));
+            replies.Add(query, FailureOf(FailureText.MessageOf(cause), OutOfMemory.IsCauseOf(cause)));
         }
+
+        return true;
     }
 
-    public void RunDue() => Rerun([.. due]);
+    /// <summary>Forgets the answers that equal queries could share, because the state may change next.</summary>
+    public void EndBatch() => _equal.Clear();
+
+    /// <summary>Runs the woken queries, and those whose turn has come.</summary>
+    public void RunDue()
+    {
+        Rerun([.. due]);
+        turns.RunGranted(query => Send(query, ResultCause.Query) is null);
+        EndBatch();
+    }
 
     /// <summary>Makes all waiting queries due, because the state that they waited on has been replaced.</summary>
     public void WakeAll()
@@ -64,6 +87,7 @@ internal sealed class QueryRunner(
 
         _waiting.Clear();
         due.Clear();
+        turns.EndAll(why);
     }
 
     /// <summary>Times out expired queries. Woken queries run first, because a timeout would lose the event that woke them.</summary>
@@ -96,6 +120,49 @@ internal sealed class QueryRunner(
         return verdict.Refusal;
     }
 
+    private bool TryAnswerNew(RepeatableQuery query)
+    {
+        if (Send(query, ResultCause.Query) is not { } discardedBytes)
+        {
+            return true;
+        }
+
+        turns.Add(query, discardedBytes, timeLeft: null);
+        return false;
+    }
+
+    /// <summary>Runs a query, and sends its answer or lets it block. If its result finds no room, returns the size of that result.</summary>
+    private int? Send(RepeatableQuery query, ResultCause cause)
+    {
+        var outcome = _equal.Find(query) ?? RunAndRemember(query);
+        if (outcome is Answer answer)
+        {
+            return replies.TryAdd(query.Request, answer, cause) ? null : answer.SizeBytes;
+        }
+
+        if (query.Waiting is { } woken)
+        {
+            Wait(woken, (BlockingQuery)outcome);
+        }
+        else
+        {
+            replies.Add(query.Request, Hold(query.Request, query.Decoded, (BlockingQuery)outcome));
+        }
+
+        return null;
+    }
+
+    private object RunAndRemember(RepeatableQuery query)
+    {
+        var outcome = Run(query.Decoded);
+        if (outcome is Answer answer)
+        {
+            _equal.Add(query, answer);
+        }
+
+        return outcome;
+    }
+
     /// <summary>Returns an <see cref="Answer"/>, or a <see cref="BlockingQuery"/> if the query has to wait.</summary>
     private object Run(object query)
     {
@@ -116,11 +183,17 @@ internal sealed class QueryRunner(
             // A query changes nothing, so only its client is affected.
             var culprit = query is BackupQuery ? "the backup has failed with" : "the state machine threw";
             var why = $"{culprit} {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
-            return new NoResultAnswer(0, user.LastApplied, why);
+            return FailureOf(why, OutOfMemory.IsCauseOf(cause));
         }
 
-        return result is BlockingQuery ? result : user.AnswerOf(user.LastApplied, query, result);
+        var outcome = result as BlockingQuery ?? (object)user.AnswerOf(user.LastApplied, query, result);
+        return outcome is NoResultAnswer none ? FailureOf(none.Why, none.LacksMemory) : outcome;
     }
+
+    /// <summary>A lack of memory is an overload. A final failure would end a watch or a subscription.</summary>
+    private Answer FailureOf(string why, bool lacksMemory) => lacksMemory
+        ? FailureAnswer.Rejected(replies.Term, RejectionReason.Overloaded, $"it is short of memory: {why}") with { IsShed = true }
+        : new NoResultAnswer(0, user.LastApplied, why);
 
     private Answer Hold(PendingRequest query, object decoded, BlockingQuery blocking)
     {
@@ -135,46 +208,44 @@ internal sealed class QueryRunner(
         var waited = ((QueryRequest)query.Message).Waited;
         var remaining = waited < settings.QueryWaitMax ? settings.QueryWaitMax - waited : TimeSpan.Zero;
         _lastNumber++;
-        var waiting = new WaitingQuery(query, Now + remaining, _lastNumber) { Decoded = decoded };
-        _waiting.Add(waiting);
-        Wait(waiting, blocking);
-        if (_waiting.Min == waiting)
-        {
-            timers.StartSingleTimer(nameof(BlockingQueryTimeout), new BlockingQueryTimeout(), remaining);
-        }
-
+        Wait(new WaitingQuery(query, Now + remaining, _lastNumber) { Decoded = decoded }, blocking);
         return new WaitingAnswer(0, remaining);
     }
 
     private void Rerun(WaitingQuery[] queries)
     {
         due.Clear();
-        foreach (var waiting in queries)
+        var discardedBytes = 0L;
+        var lastBytes = 0;
+
+        // A state machine may still wake a query that has timed out.
+        foreach (var waiting in queries.Where(_waiting.Contains))
         {
-            // A state machine may still wake a query that has timed out.
-            if (!_waiting.Contains(waiting))
+            var query = new RepeatableQuery(waiting.Query, waiting.Decoded, waiting);
+            waiting.Blocking = null;
+            var discarded = discardedBytes < MaxDiscardedBytes ? Send(query, ResultCause.Change) : lastBytes;
+            if (waiting.Blocking is null)
             {
-                continue;
+                _waiting.Remove(waiting);
             }
 
-            switch (Run(waiting.Decoded))
+            if (discarded is { } bytes)
             {
-                case BlockingQuery blocking:
-                    Wait(waiting, blocking);
-                    break;
-                case Answer answer:
-                    waiting.Blocking = null;
-                    _waiting.Remove(waiting);
-                    replies.Add(waiting.Query, answer);
-                    break;
+                lastBytes = bytes;
+                discardedBytes += bytes;
+                turns.Add(query, bytes, timeLeft: waiting.Until - Now);
             }
         }
-
-        replies.Flush();
     }
 
     private void Wait(WaitingQuery waiting, BlockingQuery blocking)
     {
+        if (_waiting.Add(waiting) && _waiting.Min == waiting)
+        {
+            var remaining = TimeSpan.FromTicks(Math.Max(0, (waiting.Until - Now).Ticks));
+            timers.StartSingleTimer(nameof(BlockingQueryTimeout), new BlockingQueryTimeout(), remaining);
+        }
+
         waiting.Blocking = blocking;
         if (blocking == BlockingQuery.Instance)
         {
@@ -184,6 +255,7 @@ internal sealed class QueryRunner(
 
         blocking.Woken = query =>
         {
+            waiting.IsReplaced |= !ReferenceEquals(query, waiting.Decoded);
             waiting.Decoded = query;
             due.Add(waiting);
         };

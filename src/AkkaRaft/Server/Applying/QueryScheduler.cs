@@ -17,6 +17,7 @@ internal sealed class QueryScheduler
     private readonly ServedRequests _served;
     private readonly EventFeed _events;
     private readonly BackupService _backups;
+    private readonly QueryTurns _turns;
     private readonly QueryRunner _runner;
     private readonly List<WaitingQuery> _due = [];
     private bool _isRerunQueued;
@@ -26,7 +27,7 @@ internal sealed class QueryScheduler
 
     public QueryScheduler(
         IActorContext context, ITimerScheduler timers, ServerSetup setup, StateMachineFactory stateMachines, UserStateMachine user,
-        ReplyBatcher replies, ServedRequests served)
+        ReplyBatcher replies, ServedRequests served, Receipts receipts)
     {
         var settings = setup.Settings;
         var system = context.System;
@@ -38,7 +39,8 @@ internal sealed class QueryScheduler
         _backups = new BackupService(settings, user, system, timers, context.Parent, () => _self.Tell(new RunDueQueries(), _self));
         _events = new EventFeed(settings, user);
         var gate = new RequestGate(system, setup, stateMachines);
-        _runner = new QueryRunner(settings, stateMachines, user, _backups, _events, replies, _due, system.Scheduler, timers, gate);
+        _turns = new QueryTurns(settings, receipts, replies, served, _clock, timers);
+        _runner = new QueryRunner(settings, stateMachines, user, _backups, _events, replies, _turns, _due, system.Scheduler, timers, gate);
     }
 
     public void Serve(ServeQueries serve)
@@ -64,16 +66,26 @@ internal sealed class QueryScheduler
                 const string why = "the query has expired before it could run";
                 var expired = FailureAnswer.Rejected(_replies.Term, RejectionReason.Overloaded, why);
                 _replies.Add(query, expired with { IsShed = true });
+                _served.Add(query);
                 continue;
             }
 
             query.IsRunning = true;
-            _runner.Serve(query);
+            var isAnswered = _runner.Serve(query);
             query.IsRunning = false;
             query.Cost ??= _clock.HighResMonotonicClock - startedAt;
+            if (isAnswered)
+            {
+                _served.Add(query);
+            }
+            else
+            {
+                _served.Defer(query);
+            }
         }
 
-        Finish(serve);
+        _runner.EndBatch();
+        _served.Flush();
     }
 
     public void Refuse(ServeQueries serve, string why)
@@ -82,9 +94,10 @@ internal sealed class QueryScheduler
         foreach (var query in serve.Queries)
         {
             _replies.Add(query, FailureAnswer.Rejected(_replies.Term, RejectionReason.StateMachineHalted, why));
+            _served.Add(query);
         }
 
-        Finish(serve);
+        _served.Flush();
     }
 
     /// <summary>Lets the blocking queries go on after a batch of entries.</summary>
@@ -96,11 +109,9 @@ internal sealed class QueryScheduler
             OnWaitOver(isReadable);
         }
 
-        if (_due.Count > 0 && !_isRerunQueued)
+        if (_due.Count > 0 || _turns.HasGranted)
         {
-            // Rerun the queries after all batches that are already in the mailbox, instead of after each batch.
-            _isRerunQueued = true;
-            _self.Tell(new RunDueQueries());
+            QueueRerun();
         }
     }
 
@@ -129,8 +140,18 @@ internal sealed class QueryScheduler
     public void OnEndWaitingQueries(EndWaitingQueries request)
     {
         _runner.EndAll(request.Why);
-        _replies.Flush();
+        _served.Flush();
     }
+
+    public void OnReceipt(ReceiptArrived receipt) => _turns.OnReceipt(receipt);
+
+    public void OnTurn(TurnGranted turn)
+    {
+        _turns.OnGranted(turn);
+        QueueRerun();
+    }
+
+    public void CheckTurns() => _turns.OnCheck();
 
     /// <summary>Makes the blocking queries time out. Their answers leave with the next flush.</summary>
     public void EndAll(string why) => _runner.EndAll(why);
@@ -145,11 +166,14 @@ internal sealed class QueryScheduler
 
     public void Stop() => _runner.Stop();
 
-    private void Finish(ServeQueries serve)
+    /// <summary>Reruns the queries after all messages that are already in the mailbox, instead of after each of them.</summary>
+    private void QueueRerun()
     {
-        // The server keeps nothing for an empty query, so such a read costs it no second message.
-        _served.AddRange(serve.Queries.Where(query => query.Message.Payload is not null));
-        _served.Flush();
+        if (!_isRerunQueued)
+        {
+            _isRerunQueued = true;
+            _self.Tell(new RunDueQueries());
+        }
     }
 }
 

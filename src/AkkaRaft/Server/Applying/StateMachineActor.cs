@@ -8,6 +8,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
@@ -23,6 +24,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly UserStateMachine _user;
     private readonly EntryRunner _entries;
     private readonly QueryScheduler _queries;
+    private readonly Receipts _receipts;
     private readonly SnapshotCapturer _capturer;
     private readonly SnapshotRestorer _restorer;
 
@@ -31,10 +33,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         OperatorCommands commands)
     {
         var settings = setup.Settings;
-        var replies = new ReplyBatcher(settings, Context.Parent);
+        _receipts = new Receipts(AnswerBudget.Of(Context.System), Self, Context.System.Scheduler, Timers);
+        var replies = new ReplyBatcher(settings, Context.Parent, _receipts);
         var served = new ServedRequests(replies, Context.Parent);
         _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer);
-        _queries = new QueryScheduler(Context, Timers, setup, stateMachines, _user, replies, served);
+        _queries = new QueryScheduler(Context, Timers, setup, stateMachines, _user, replies, served, _receipts);
         _capturer = new SnapshotCapturer(_user, Context.Parent);
         _restorer = new SnapshotRestorer(settings, stateMachines, setup.Background);
         var local = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (replies.Term, replies.History))
@@ -59,6 +62,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<BlockingQueryTimeout>(_ => _queries.OnWaitOver(Applier.IsReadable));
         Receive<RunDueQueries>(_ => _queries.RunDue(Applier.IsReadable));
         Receive<EndWaitingQueries>(_queries.OnEndWaitingQueries);
+        Receive<ReceiptArrived>(_queries.OnReceipt);
+        Receive<TurnGranted>(_queries.OnTurn);
+        Receive<CheckTurns>(_ => _queries.CheckTurns());
+        Receive<ForgetSilentClients>(_ => _receipts.ForgetSilentClients());
         Receive<CheckBackups>(_ => _queries.CheckBackups());
         Receive<StateBegins>(_entries.OnBegins);
     }
@@ -79,6 +86,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         _restorer.Stop();
         _entries.Stop();
+        _receipts.Stop();
 
         // The rows stay open until each backup has closed its view.
         _user.Dispose();

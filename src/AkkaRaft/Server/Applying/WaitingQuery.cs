@@ -14,6 +14,9 @@ internal sealed class WaitingQuery(PendingRequest query, TimeSpan until, long nu
 
     public required object Decoded { get; set; }
 
+    /// <summary>Whether the state machine has put another query in the place of the client's.</summary>
+    public bool IsReplaced { get; set; }
+
     /// <summary>What the query is waiting on; null once the query is answered.</summary>
     public BlockingQuery? Blocking { get; set; }
 }

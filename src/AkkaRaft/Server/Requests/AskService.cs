@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Messages;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
@@ -27,6 +28,9 @@ internal sealed class AskService(PendingAsks asks, BareMessages bareMessages)
                 return true;
             case ActorIdentity answer:
                 asks.Backlog.OnProbeAnswered(answer);
+                return true;
+            case CheckBacklog check:
+                asks.Backlog.OnCheck(check);
                 return true;
             case CheckAsks:
                 asks.OnCheck();

@@ -31,7 +31,7 @@ internal sealed class PendingAsks(
     private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) >>> 3;
     private int _shed;
 
-    public ReplyBacklog Backlog { get; } = new(context);
+    public ReplyBacklog Backlog => field ??= new(context, timers, onRejected: () => _shed++);
 
     /// <summary>The requests that wait for room in their windows. Actors cannot be slowed down, so their memory has a limit.</summary>
     private FlowControl<PendingAsk> Queued => field ??= new(settings.Protocol.MaxUncommittedBytes, OnDropped);
@@ -50,7 +50,8 @@ internal sealed class PendingAsks(
         // The result passes through this system, so it must fit into both this system's frame and the caller's.
         var frame = Math.Min(message.Request.MaxAnswerBytes, settings.MaxAnswerBytes);
         _lastId++;
-        var ask = new PendingAsk(message.Request with { Id = _lastId, MaxAnswerBytes = frame }, context.Sender, Now)
+        var request = message.Request with { Id = _lastId, MaxAnswerBytes = frame, SendsReceipts = true };
+        var ask = new PendingAsk(request, context.Sender, Now)
         {
             Deadline = Now + settings.RequestTimeout,
             Failure = message.Refusal ?? WhyDenied(message) ?? _codec.WhyRefused(message, settings.ClusterId),
@@ -80,6 +81,11 @@ internal sealed class PendingAsks(
 
     public void OnAnswers(Answers answers)
     {
+        if (answers.Confirm() is { } receipt)
+        {
+            context.Sender.Tell(receipt, context.Self);
+        }
+
         foreach (var answer in answers.Items)
         {
             if (_pending.TryGetValue(answer.Id, out var ask))
@@ -162,6 +168,8 @@ internal sealed class PendingAsks(
         {
             Fail(ask, ask.Failure ?? Unanswered(ask, $"{(ask.Request is ServerRequest ? "it" : settings.ServerId)} has stopped"));
         }
+
+        Backlog.End();
     }
 
     /// <summary>Checks the sender's permissions. The server cannot do that, because it sees this actor as the sender.</summary>
@@ -301,20 +309,15 @@ internal sealed class PendingAsks(
     {
         _pending.Remove(ask.Request.Id);
         ask.Ticket?.Release();
-        var passed = Backlog.Pass(reply with { CorrelationId = ask.CorrelationId }, ask.Asker);
-        if (reply is Raft.Answered && passed is Raft.QueryFailed)
-        {
-            _shed++;
-        }
-
-        var outgoing = new OutgoingReply(ask.Request, passed, ask.Asker, context.Self);
+        reply = reply with { CorrelationId = ask.CorrelationId };
         if (intercept is null)
         {
-            outgoing.Deliver();
+            // The caller of a blocking query is patient.
+            Backlog.Send(reply, ask.Asker, ask.IsBlocked ? settings.QueryWaitMax : ReplyBacklog.MaxWait);
         }
         else
         {
-            intercept(outgoing);
+            intercept(new OutgoingReply(ask.Request, reply, ask.Asker, context.Self));
         }
     }
 

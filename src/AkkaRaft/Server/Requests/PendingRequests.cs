@@ -162,9 +162,19 @@ internal sealed class PendingRequests
         }
 
         var now = _server.Now;
+        foreach (var query in served.Deferred)
+        {
+            FreeTicket(query, now);
+        }
+
         foreach (var request in served.Requests)
         {
             End(request, now);
+        }
+
+        if (served.Shed > 0)
+        {
+            CountOverload(served.Shed);
         }
     }
 
@@ -338,10 +348,7 @@ internal sealed class PendingRequests
 
         request.Stage = RequestStage.Ended;
         _requests.Remove(RequestKey.Of(request));
-        if (request.Ticket is { } ticket)
-        {
-            _admission.OnEnded(ticket, request.Cost, now);
-        }
+        FreeTicket(request, now);
     }
 
     /// <summary>Sends the answers that have been collected.</summary>
@@ -350,6 +357,15 @@ internal sealed class PendingRequests
         _replies.Term = _server.CurrentTerm;
         _replies.History = _server.Protocol.History;
         _replies.Flush();
+    }
+
+    private void FreeTicket(PendingRequest request, TimeSpan now)
+    {
+        if (request.Ticket is { } ticket)
+        {
+            request.Ticket = null;
+            _admission.OnEnded(ticket, request.Cost, now);
+        }
     }
 
     private Rejection RejectionOf(RejectionReason reason, string? detail) =>
@@ -383,4 +399,11 @@ internal interface IAdmissionMessage : IDeadLetterSuppression;
 internal sealed record AdmissionDue : IAdmissionMessage;
 
 /// <summary>The state machine's actor has answered these requests, or has told the clients of blocking queries that they wait.</summary>
-internal sealed record RequestsServed(IReadOnlyList<PendingRequest> Requests) : IAdmissionMessage;
+internal sealed record RequestsServed(IReadOnlyList<PendingRequest> Requests) : IAdmissionMessage
+{
+    /// <summary>The queries that wait for room for their results. They are answered later, but take no room in the admission.</summary>
+    public IReadOnlyList<PendingRequest> Deferred { get; init; } = [];
+
+    /// <summary>How many of the requests were rejected for overload.</summary>
+    public int Shed { get; init; }
+}

@@ -173,7 +173,7 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
         _ => false,
     };
 
-    /// <summary>Whether an <see cref="ActorIdentity"/> has only a plain id, like those that <see cref="ReplyBacklog"/> asks for.</summary>
+    /// <summary>Whether an <see cref="ActorIdentity"/> has only a plain id, like those that <see cref="ReplyLink"/> asks for.</summary>
     private static bool IsAnswerToProbe(AkkaProto.Serialized message) =>
         AkkaProto.IdentifyAnswer.Parser.ParseFrom(message.Data) is { MessageId.SerializerId: PrimitiveSerializerId, Subject: "" };
 
