@@ -354,7 +354,7 @@ public sealed class KeyValueClient : IDisposable
     }
 
     /// <summary>Reads the keys with a prefix page by page, each at the newest revision. There is always at least one page.</summary>
-    internal async IAsyncEnumerable<KeysListed> PagesAsync(ValueBytes prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<KeysListed> PagesAsync(ValueBytes prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var page = await ListPageAsync(prefix, ValueBytes.Empty, PageItems, cancellationToken).ConfigureAwait(false);
         yield return page;

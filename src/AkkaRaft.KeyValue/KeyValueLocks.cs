@@ -1,3 +1,7 @@
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Wire;
+
 namespace AkkaRaft.KeyValue;
 
 /// <summary>Locks and elections. An election is a lock whose holder, the leader, has a name.</summary>
@@ -24,11 +28,11 @@ public static class KeyValueLocks
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Ended);
         try
         {
-            var key = KeyOf(name, lease.Id);
-            await client.SetAsync(key, holder, lease.Id, stop.Token).ConfigureAwait(false);
+            var key = $"{name}/{LockContenders.HexOf(lease.Id)}";
+            var joined = await client.SetAsync(key, holder, lease.Id, stop.Token).ConfigureAwait(false);
             while (true)
             {
-                var queue = await QueueAsync(client, name, stop.Token).ConfigureAwait(false);
+                var queue = await QueueAsync(client, name, joined.Revision, stop.Token).ConfigureAwait(false);
                 var place = queue.Entries.FindIndex(entry => entry.Key == key);
                 if (place < 0)
                 {
@@ -60,30 +64,33 @@ public static class KeyValueLocks
     /// <returns>The holder's entry in the queue, or null if nobody holds the lock.</returns>
     public static async Task<KeyEntry?> HolderAsync(this KeyValueClient client, string name, CancellationToken cancellationToken = default)
     {
-        var queue = await QueueAsync(client, name, cancellationToken).ConfigureAwait(false);
+        var queue = await QueueAsync(client, name, createdUpTo: 0, cancellationToken).ConfigureAwait(false);
         return queue.Entries.FirstOrDefault();
     }
 
-    /// <summary>Formats a lease id the way etcd's clients do in lock keys.</summary>
-    internal static string HexOf(long lease) => lease < 0 ? $"-{unchecked(-lease):x}" : $"{lease:x}";
-
-    private static string KeyOf(string name, long lease) => $"{name}/{HexOf(lease)}";
-
-    /// <summary>The lock's keys in creation order. Ignores other keys with the same prefix, such as those of nested locks.</summary>
-    private static async Task<LockQueue> QueueAsync(KeyValueClient client, string name, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns some of the lock's contenders in creation order: at least the holder, and the last two that were created up to a revision.
+    /// </summary>
+    private static async Task<LockQueue> QueueAsync(KeyValueClient client, string name, long createdUpTo, CancellationToken cancellation)
     {
-        // ToListAsync would continue in the caller's synchronization context, whose thread may be waiting for this method.
-        // See tests/Upstream/dotnet-async-linq-resumes-in-the-callers-context.sh.
-        List<KeysListed> pages = [];
-        await foreach (var page in client.PagesAsync($"{name}/", cancellationToken).ConfigureAwait(false))
+        ValueBytes prefix = $"{name}/";
+        var query = (RangeRequest)GetRange.OfPrefix(prefix).ToMessage();
+        query.IsLockQueue = true;
+        query.MaxCreateRevision = createdUpTo;
+        List<KeyEntry> contenders = [];
+        var revision = long.MaxValue;
+        while (true)
         {
-            pages.Add(page);
-        }
+            var page = StoreResults.OfPage(await client.Connection.QueryAsync(query, cancellation).ConfigureAwait(false));
+            contenders.AddRange(page.Items.Where(entry => LockContenders.IsContender(entry.KeyBytes.Span, prefix.Length, entry.Lease)));
+            revision = Math.Min(revision, page.Revision);
+            if (!page.More)
+            {
+                return new LockQueue([.. contenders.OrderBy(entry => entry.CreateRevision)], revision);
+            }
 
-        var contenders = pages.SelectMany(page => page.Items)
-            .Where(entry => entry.Lease != 0 && entry.Key == KeyOf(name, entry.Lease))
-            .OrderBy(entry => entry.CreateRevision);
-        return new LockQueue([.. contenders], pages.Min(page => page.Revision));
+            query.Key = KeyRange.After(page.Items[^1].KeyBytes.ToByteString());
+        }
     }
 
     /// <summary>Waits until a key is removed. It may return early, so the caller must check again.</summary>

@@ -1,5 +1,4 @@
 using AkkaRaft.Etcd.Proto;
-using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
@@ -30,7 +29,7 @@ internal static class LockQueue
             lease = granted.ID;
         }
 
-        var key = KeyRange.Join(name.Span, ByteString.CopyFromUtf8($"/{KeyValueLocks.HexOf(lease)}").Span);
+        var key = KeyRange.Join(name.Span, ByteString.CopyFromUtf8($"/{LockContenders.HexOf(lease)}").Span);
         var own = new LeaderKey { Name = name, Key = key, Lease = lease };
         var wasQueued = await JoinAsync(call, own, value);
         try

@@ -59,7 +59,8 @@ internal static class RangeReader
 
         var page = new RangeResponse { Header = range.Revision > 0 ? new() { Revision = range.Revision } : null };
         var sizeBytes = 0;
-        foreach (var record in keys.In(new(range.Key, range.RangeEnd), range.Revision))
+        var records = keys.In(new(range.Key, range.RangeEnd), range.Revision);
+        foreach (var record in range.IsLockQueue ? LockContenders.Select(records, range) : records)
         {
             sizeBytes += record.Length + OverheadBytes;
             if (page.Kvs.Count > 0 && (page.Kvs.Count == range.Limit || sizeBytes > PageBytes))
