@@ -58,7 +58,7 @@ internal static class ElectionService
 
             if (read.As<RangeResponse>().Kvs is [var leader, ..] && !leader.Equals(lastSent))
             {
-                lastSent = leader;
+                lastSent = leader.Clone();
                 await send(new LeaderResponse { Header = call.Header(read.Revision), Kv = leader });
             }
 

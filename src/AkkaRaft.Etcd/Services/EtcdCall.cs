@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Etcd.Services;
 
-/// <summary>Sends a message on a stream. Set <c>hasMore</c> to delay the flush until the next message.</summary>
+/// <summary>Sends a message on a stream, and may empty it. Set <c>hasMore</c> to delay the flush until the next message.</summary>
 internal delegate Task Send<in T>(T message, bool hasMore = false);
 
 /// <summary>One call of a client, over gRPC or JSON.</summary>
@@ -33,6 +33,8 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public required AccessLog Log { get; init; }
 
+    public required ResponseRoom Room { get; init; }
+
     /// <inheritdoc cref="ClientRequest.IsUrgent" />
     public bool IsUrgent { get; init; }
 
@@ -40,8 +42,8 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent, Cancellation)
     {
-        // A lock or a campaign waits after its read. It would keep the turn that the lock's next holder needs.
-        WhenFormatted = OutlivesCaller ? null : Http.Features.Get<ResponseFormatting>()?.Task,
+        // A lock or a campaign waits after its read. It would keep the room that the lock's next holder needs.
+        Room = OutlivesCaller ? null : Room,
     };
 
     /// <summary>Whether the call may write after its caller has left. A lock or a campaign must still delete its key.</summary>

@@ -14,6 +14,9 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
 
     public ConnectionGate.Ticket Ticket => ticket;
 
+    /// <summary>Holds the connection's share of the budget of answers.</summary>
+    public AnswerReader Reader { get; } = new();
+
     /// <summary>The subject of the client's certificate, or null.</summary>
     public string? Certificate { get; set; }
 

@@ -44,6 +44,9 @@ internal static class EtcdErrors
             Of(StatusCode.Unavailable, failure.Message),
         RaftRequestException or TimeoutException => Of(StatusCode.Unavailable, "request timed out"),
         ObjectDisposedException => Stopped,
+
+        // A client resumes its watches after this code.
+        OutOfMemoryException => Of(StatusCode.Unavailable, "the member is short of memory"),
         _ => null,
     };
 

@@ -21,7 +21,7 @@ internal static class KeyService
 
     public static async Task RangeStreamAsync(EtcdCall call, RangeRequest range, Send<RangeStreamResponse> send)
     {
-        await foreach (var part in call.Store.RangeInPartsAsync(range, call.Caller with { Cancellation = call.Ended }))
+        await foreach (var part in call.Store.RangeInPartsAsync(range, call.Caller with { Cancellation = call.Ended, Room = call.Room }))
         {
             call.Ended.ThrowIfCancellationRequested();
             if (part.Header is { } last)

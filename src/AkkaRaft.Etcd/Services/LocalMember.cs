@@ -4,6 +4,7 @@ using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Etcd.Services;
 
@@ -23,6 +24,8 @@ internal sealed class LocalMember(LocalStore local) : IDisposable
     public ulong Id { get; } = IdOf(local.Server.Settings.ServerId);
 
     public LocalClient Store { get; } = new(local);
+
+    public AnswerBudget Answers { get; } = AnswerBudget.Of(local.Server.System);
 
     public LocalStore Local => local;
 

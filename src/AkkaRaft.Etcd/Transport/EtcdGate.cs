@@ -168,7 +168,13 @@ internal sealed class EtcdGate
         var hasToken = !token.IsEmpty && token != AuthTable.Anonymous;
         var mayCatchUp = !isOpen || (hasToken && !method.ReportsHealth);
         var admission = mayCatchUp ? await member.Store.CheckAsync(check, token) : member.Local.Check(check, token);
-        var call = new EtcdCall(member, _options, token, http) { Method = method.Name, Login = admission.Login, Log = Log };
+        var call = new EtcdCall(member, _options, token, http)
+        {
+            Method = method.Name,
+            Login = admission.Login,
+            Log = Log,
+            Room = new ResponseRoom(member, http),
+        };
         http.Features.Set(call);
         if (admission.Login is not null || (admission.Error is null && _store is not null))
         {

@@ -44,7 +44,7 @@ internal abstract record UnaryMethod(string Name, MethodSignature Signature, IRe
     : EtcdMethod(Name, Signature, JsonPaths)
 {
     /// <summary>Serves a call. Every failure becomes an <see cref="RpcException"/>.</summary>
-    public abstract Task<IMessage> ServeAsync(EtcdServer server, Func<ValueTask<IMessage>> read, HttpContext http);
+    public abstract Task ServeAsync(EtcdServer server, Func<ValueTask<IMessage>> read, ResponseWriter writer, HttpContext http);
 }
 
 /// <summary>A unary method whose handler returns a result, from which <c>Respond</c> makes the response.</summary>
@@ -56,18 +56,25 @@ internal sealed record UnaryMethod<TRequest, TResult, TResponse>(
     : UnaryMethod(Name, new MethodSignature(typeof(TRequest), typeof(TResponse), MethodType.Unary), JsonPaths)
     where TResponse : IMessage
 {
-    public override async Task<IMessage> ServeAsync(EtcdServer server, Func<ValueTask<IMessage>> read, HttpContext http)
+    public override async Task ServeAsync(EtcdServer server, Func<ValueTask<IMessage>> read, ResponseWriter writer, HttpContext http)
     {
+        EtcdCall? call = null;
         try
         {
-            var call = await server.AdmitAsync(this, http);
+            call = await server.AdmitAsync(this, http);
             var request = (TRequest)await read();
             var result = await Handle(call, request);
-            return Respond(call, result);
+
+            // The end of the call flushes a small response, together with the trailers.
+            await writer.SendAsync(call, Respond(call, result), hasMore: true);
         }
         catch (Exception failure) when (failure is not RpcException)
         {
             throw server.ErrorOf(failure, http);
+        }
+        finally
+        {
+            call?.Room.Release();
         }
     }
 }

@@ -97,18 +97,21 @@ internal sealed class EtcdServer(
     }
 
     /// <summary>Serves a stream. Every failure becomes an <see cref="RpcException"/>.</summary>
-    public async Task StreamAsync(StreamMethod method, IAsyncEnumerable<IMessage> requests, Send<IMessage> send, HttpContext http)
+    public async Task StreamAsync(StreamMethod method, IAsyncEnumerable<IMessage> requests, ResponseWriter writer, HttpContext http)
     {
         await using var end = new CallEnd(http);
+        ResponseRoom? room = null;
         try
         {
             var call = await AdmitAsync(method, http) with { Ended = end.Token };
+            room = call.Room;
+            room.Ended = end.Token;
             if (!method.ReportsHealth)
             {
                 end.CancelWhenUnhealthy(call.Member);
             }
 
-            var serving = method.Handle(call, requests, send);
+            var serving = method.Handle(call, requests, (response, hasMore) => writer.SendAsync(call, response, hasMore));
             var monitoring = MonitorAsync(call, NeedsLeader(http));
             var loggedIn = EndWithLoginAsync(call);
             var finished = await Task.WhenAny(serving, monitoring, loggedIn);
@@ -122,6 +125,10 @@ internal sealed class EtcdServer(
         catch (Exception failure) when (failure is not RpcException)
         {
             throw ErrorOf(failure, http);
+        }
+        finally
+        {
+            room?.Release();
         }
     }
 

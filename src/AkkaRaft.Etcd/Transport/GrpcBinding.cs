@@ -1,4 +1,3 @@
-using AkkaRaft.Etcd.Services;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.AspNetCore.Server.Model;
@@ -11,8 +10,6 @@ namespace AkkaRaft.Etcd.Transport;
 /// <summary>Serves the methods of the <see cref="MethodTable"/> over gRPC.</summary>
 internal sealed class GrpcBinding(MethodTable table) : IServiceMethodProvider<EtcdServer>
 {
-    private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
-
     public static void Map(IEndpointRouteBuilder endpoints)
     {
         endpoints.MapGrpcService<EtcdServer>();
@@ -39,31 +36,24 @@ internal sealed class GrpcBinding(MethodTable table) : IServiceMethodProvider<Et
             var marshaller = new Marshaller<IMessage>(Write, source => Read(descriptor.InputType, parser, source));
 
             // A single request is read as a stream too. Otherwise gRPC reports an invalid frame as an exception of the handler.
-            var type = descriptor.IsServerStreaming ? MethodType.DuplexStreaming : MethodType.ClientStreaming;
-            var bound = new Method<IMessage, IMessage>(type, descriptor.Service.FullName, descriptor.Name, marshaller, marshaller);
-            switch (method)
+            // A single response is written as a stream, so that the handler knows when the client has taken it.
+            var service = descriptor.Service.FullName;
+            var bound = new Method<IMessage, IMessage>(MethodType.DuplexStreaming, service, descriptor.Name, marshaller, marshaller);
+            context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) =>
             {
-                case UnaryMethod unary:
-                    context.AddClientStreamingMethod(bound, [], (server, requests, call) => unary.ServeAsync(
-                        server, () => new GrpcRequests(server, requests, call).ReadOneAsync(), call.GetHttpContext()));
-                    break;
-                case StreamMethod stream when descriptor.IsClientStreaming:
-                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) => server.StreamAsync(
-                        stream, new GrpcRequests(server, requests, call).ReadAllAsync(), SenderOf(responses), call.GetHttpContext()));
-                    break;
-                case StreamMethod stream:
-                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) => server.StreamAsync(
-                        stream, new GrpcRequests(server, requests, call).ReadOneLaterAsync(), SenderOf(responses), call.GetHttpContext()));
-                    break;
-            }
+                var reader = new GrpcRequests(server, requests, call);
+                var writer = new GrpcResponses(responses, call);
+                var http = call.GetHttpContext();
+                if (method is UnaryMethod unary)
+                {
+                    return unary.ServeAsync(server, () => reader.ReadOneAsync(), writer, http);
+                }
+
+                var all = descriptor.IsClientStreaming ? reader.ReadAllAsync() : reader.ReadOneLaterAsync();
+                return server.StreamAsync((StreamMethod)method, all, writer, http);
+            });
         }
     }
-
-    private static Send<IMessage> SenderOf(IServerStreamWriter<IMessage> responses) => (message, hasMore) =>
-    {
-        responses.WriteOptions = hasMore ? Buffered : null;
-        return responses.WriteAsync(message);
-    };
 
     private static void Write(IMessage message, SerializationContext target)
     {

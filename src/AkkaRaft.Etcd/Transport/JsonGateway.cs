@@ -1,10 +1,5 @@
-using System.Buffers;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using AkkaRaft.Dispatch;
 using AkkaRaft.Etcd.Services;
-using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Transport;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -21,19 +16,6 @@ namespace AkkaRaft.Etcd.Transport;
 /// <summary>etcd's JSON gateway. ASP.NET Core's transcoding lacks bidirectional streams and etcd's error format.</summary>
 internal static class JsonGateway
 {
-    // Base64 and field names make a JSON document larger than its Protobuf message.
-    private const int JsonBytesPerMessageByte = 2;
-    private const int SmallDocumentBytes = 256;
-
-    // From this size on, formatting a message takes far longer than handing it to another thread.
-    private const int LargeResponseBytes = 64 * 1024;
-
-    // A scan keeps its turn until it is formatted, but the read of one large value has none.
-    private const int MaxQueuedBytes = 32 * 1024 * 1024;
-
-    private static readonly FairWorker LargeResponses = new("etcd-json");
-    private static long _queuedBytes;
-
     public static void Map(IEndpointRouteBuilder endpoints, EtcdServer server, MethodTable table)
     {
         var byPath = new Dictionary<string, BoundMethod>();
@@ -121,7 +103,7 @@ internal static class JsonGateway
         // JsonRequests limits each document instead.
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         var type = bound.Descriptor.InputType;
-        var maxDocumentBytes = (long)JsonBytesPerMessageByte * server.Options.MaxMessageBytes;
+        var maxDocumentBytes = (long)ResponseRoom.JsonBytesPerMessageByte * server.Options.MaxMessageBytes;
         var requests = JsonRequests.ReadAllAsync(http.Request, server.ReservationFor(http), type, maxDocumentBytes);
         return bound.Method is StreamMethod stream
             ? ServeStreamAsync(server, stream, requests, http)
@@ -134,14 +116,11 @@ internal static class JsonGateway
     private static async Task ServeUnaryAsync(
         EtcdServer server, UnaryMethod method, IAsyncEnumerable<IMessage> requests, MessageDescriptor type, HttpContext http)
     {
-        var formatting = new ResponseFormatting();
-        http.Features.Set(formatting);
         try
         {
             // An empty body stands for an empty request.
-            var response = await method.ServeAsync(
-                server, async () => await requests.FirstOrDefaultAsync() ?? type.Parser.ParseFrom([]), http);
-            await RespondAsync(http, response, isStream: false);
+            var writer = new JsonDocuments(http, isStream: false);
+            await method.ServeAsync(server, async () => await requests.FirstOrDefaultAsync() ?? type.Parser.ParseFrom([]), writer, http);
         }
         catch (RpcException error)
         {
@@ -150,10 +129,6 @@ internal static class JsonGateway
             var body = new JsonObject { ["error"] = text, ["message"] = text, ["code"] = (int)error.StatusCode };
             await WriteAsync(http, body, HttpStatusOf(error.StatusCode));
         }
-        finally
-        {
-            formatting.TrySetResult();
-        }
     }
 
     private static async Task ServeStreamAsync(
@@ -161,7 +136,7 @@ internal static class JsonGateway
     {
         try
         {
-            await server.StreamAsync(method, requests, (response, _) => RespondAsync(http, response, isStream: true), http);
+            await server.StreamAsync(method, requests, new JsonDocuments(http, isStream: true), http);
         }
         catch (RpcException error)
         {
@@ -178,55 +153,6 @@ internal static class JsonGateway
         }
     }
 
-    private static async Task RespondAsync(HttpContext http, IMessage response, bool isStream)
-    {
-        var size = response.CalculateSize();
-        if (size < LargeResponseBytes)
-        {
-            await FormatAndWriteAsync();
-            return;
-        }
-
-        // Only a range is refused. A write has taken effect by now, and a stream has one response at a time.
-        if (response is RangeResponse && Interlocked.Read(ref _queuedBytes) >= MaxQueuedBytes)
-        {
-            throw EtcdErrors.TooManyRequests;
-        }
-
-        Interlocked.Add(ref _queuedBytes, size);
-        await LargeResponses.RunAsync(EtcdConnection.Of(http)!.Ticket.Address, () =>
-        {
-            Interlocked.Add(ref _queuedBytes, -size);
-            return FormatAndWriteAsync();
-        });
-
-        Task FormatAndWriteAsync()
-        {
-            // The caller may have given up while its response was queued.
-            if (http.RequestAborted.IsCancellationRequested)
-            {
-                return Task.CompletedTask;
-            }
-
-            var expectedBytes = SmallDocumentBytes + (JsonBytesPerMessageByte * Math.Min(size, MaxQueuedBytes));
-            return WriteAsync(http, Format, Status200OK, isStream, expectedBytes);
-        }
-
-        void Format(Utf8JsonWriter writer)
-        {
-            if (!isStream)
-            {
-                writer.WriteMessage(response);
-                return;
-            }
-
-            writer.WriteStartObject();
-            writer.WritePropertyName("result");
-            writer.WriteMessage(response);
-            writer.WriteEndObject();
-        }
-    }
-
     private static int HttpStatusOf(StatusCode code) => code switch
     {
         StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.FailedPrecondition => Status400BadRequest,
@@ -240,32 +166,5 @@ internal static class JsonGateway
     };
 
     private static Task WriteAsync(HttpContext http, JsonObject document, int status = Status200OK, bool isStream = false) =>
-        WriteAsync(http, writer => document.WriteTo(writer), status, isStream, SmallDocumentBytes);
-
-    /// <summary>Writes a document as one chunk, because some clients parse each chunk of a stream separately.</summary>
-    private static async Task WriteAsync(HttpContext http, Action<Utf8JsonWriter> format, int status, bool isStream, int expectedBytes)
-    {
-        var bytes = new ArrayBufferWriter<byte>(expectedBytes);
-        using (var writer = new Utf8JsonWriter(bytes, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
-        {
-            format(writer);
-        }
-
-        if (isStream)
-        {
-            bytes.Write("\n"u8);
-        }
-
-        // A caller who reads slowly must not keep other reads waiting.
-        http.Features.Get<ResponseFormatting>()?.TrySetResult();
-        var response = http.Response;
-        if (!response.HasStarted)
-        {
-            response.StatusCode = status;
-            response.ContentType = "application/json";
-            response.ContentLength = isStream ? null : bytes.WrittenCount;
-        }
-
-        await response.Body.WriteAsync(bytes.WrittenMemory);
-    }
+        new JsonDocuments(http, isStream).WriteAsync(document, status);
 }

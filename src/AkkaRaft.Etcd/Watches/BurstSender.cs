@@ -10,13 +10,14 @@ internal sealed class BurstSender(Send<WatchResponse> send)
     private const int FlushBytes = 32 * 1024;
 
     private WatchResponse? _held;
+    private int _heldBytes;
     private int _unflushedBytes;
 
     public async ValueTask SendAsync(WatchResponse response)
     {
         if (_held is { } previous)
         {
-            _unflushedBytes += previous.CalculateSize();
+            _unflushedBytes += _heldBytes;
             var flushes = _unflushedBytes >= FlushBytes;
             if (flushes)
             {
@@ -27,6 +28,13 @@ internal sealed class BurstSender(Send<WatchResponse> send)
         }
 
         _held = response;
+        _heldBytes = response.CalculateSize();
+
+        // A large response may have room reserved, which must not pass to the next one.
+        if (_heldBytes >= ResponseRoom.LargeBytes)
+        {
+            await FlushAsync();
+        }
     }
 
     /// <summary>Ends the burst.</summary>

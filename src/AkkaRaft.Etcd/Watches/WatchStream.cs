@@ -64,6 +64,7 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
                     if (woken is not null)
                     {
                         await DeliverAsync(woken);
+                        call.Room.Release();
                     }
                     else if (_requests.Reader.TryRead(out var request))
                     {
@@ -204,7 +205,14 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         }
 
         var events = new List<Event>(1);
-        var progress = watch.Source.Read(events);
+        var progress = watch.Source.Read(events, call.Room);
+        if (progress.Outcome == WatchOutcome.NoRoom)
+        {
+            await sender.FlushAsync();
+            await call.Room.WaitAsync(Timeout.InfiniteTimeSpan);
+            progress = watch.Source.Read(events, call.Room);
+        }
+
         if (progress.Outcome != WatchOutcome.Read)
         {
             Remove(watch);
@@ -237,7 +245,7 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
             {
                 response.Fragment = true;
                 await sender.SendAsync(response);
-                response = new WatchResponse { Header = response.Header, WatchId = watch.Id };
+                response = new WatchResponse { Header = call.Header(progress.Revision), WatchId = watch.Id };
                 sizeBytes = 0;
             }
 

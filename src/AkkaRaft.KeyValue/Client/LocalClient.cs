@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
@@ -30,6 +32,7 @@ internal sealed class LocalClient : IDisposable
     private readonly StoreConnection _connection;
     private readonly ReadBarrier _barrier;
     private readonly ScanQueue _scans;
+    private readonly ActorSelection _supervisor;
     private long _lastWrittenIndex;
 
     /// <summary>Creates a client of the local store. Wait for <see cref="LocalStore.WhenAttached"/> first.</summary>
@@ -52,11 +55,10 @@ internal sealed class LocalClient : IDisposable
         RaftClient = RaftClient.Create(server.System, settings, [Contact]);
         _connection = new StoreConnection(RaftClient);
         _barrier = new ReadBarrier(local, RaftClient, Contact);
+        _supervisor = server.System.ActorSelection(server.Supervisor);
 
         // Even with one core, a long read must not hold up all others.
-        var supervisor = server.System.ActorSelection(server.Supervisor);
-        var report = new ClientMessage { Shed = 1 };
-        _scans = new ScanQueue(Math.Max(2, Environment.ProcessorCount), server.System.Scheduler, () => supervisor.Tell(report));
+        _scans = new ScanQueue(Math.Max(2, Environment.ProcessorCount), server.System.Scheduler, CountRejection);
     }
 
     public LocalStore Local { get; }
@@ -103,10 +105,14 @@ internal sealed class LocalClient : IDisposable
         // Most reads are of one key. They skip the method that can capture, because each async method in between allocates.
         if (range is { RangeEnd.IsEmpty: true, Revision: <= 0 })
         {
-            return ReadLockedAsync(range, caller.Token, range.Serializable, static (store, range) => ReadRange(store.State.Keys, range));
+            return ReadLockedAsync(range, caller.Token, range.Serializable, ReadKey);
         }
 
-        return ReadKeysAsync(range, caller, range.Serializable, ReadRange);
+        return ReadKeysAsync(range, caller, range.Serializable, RangeReader.Read);
+
+        // One key needs no room before it is sent, because its value is small or is not copied.
+        static StoreResponse ReadKey(KeyValueStore store, RangeRequest range) =>
+            new(RangeReader.Read(store.State.Keys, range, room: null), store.State.Keys.Revision);
     }
 
     /// <summary>
@@ -122,8 +128,8 @@ internal sealed class LocalClient : IDisposable
             throw new KeyValueRefusedException(error);
         }
 
-        var selected = await _scans.RunAsync(caller, range.CalculateSize(), () => RangeReader.Select(keys, range)).ConfigureAwait(false)
-            ?? throw new KeyValueRefusedException(StoreErrors.TooManyRequests);
+        var outcome = await ScanAsync(caller, range, () => SelectForParts(keys, range, caller.Room)).ConfigureAwait(false);
+        var selected = outcome as RangeReader.Selection ?? throw new KeyValueRefusedException((StoreError)outcome);
         var part = new RangeResponse();
         var sizeBytes = 0;
         foreach (var record in selected.Records)
@@ -151,7 +157,7 @@ internal sealed class LocalClient : IDisposable
     {
         var reads = RequestRules.PartsOf(txn).OfType<RangeRequest>();
         var isSerializable = reads.Any() && reads.All(range => range.Serializable);
-        return ReadKeysAsync(txn, caller, isSerializable, static (keys, txn) => new(new Transaction(keys).Run(txn), keys.Revision));
+        return ReadKeysAsync(txn, caller, isSerializable, static (keys, txn, room) => new Transaction(keys) { Room = room }.Run(txn));
     }
 
     /// <summary>Hashes the keys as they were at a revision; 0 means the newest. This needs the role root.</summary>
@@ -233,16 +239,20 @@ internal sealed class LocalClient : IDisposable
         }
     }
 
+    /// <summary>Tells the server that a request was rejected for overload before it got there.</summary>
+    public void CountRejection() => _supervisor.Tell(new ClientMessage { Shed = 1 });
+
     public void Dispose() => RaftClient.Dispose();
 
-    private static StoreResponse ReadRange(VersionedKeys keys, RangeRequest range)
+    /// <summary>Returns the selected records, or an error. They are in memory together with one part at a time.</summary>
+    private static object SelectForParts(VersionedKeys keys, RangeRequest range, IResponseRoom? room)
     {
-        if (RangeReader.Check(keys, range) is { } error)
-        {
-            return new StoreResponse(error, keys.Revision);
-        }
-
-        return new StoreResponse(RangeReader.Read(keys, range), keys.Revision);
+        var selected = RangeReader.Select(keys, range);
+        var all = default(KeysSize).With(selected.Records, range.KeysOnly);
+        var parts = 1 + (all.MessageBytes / MaxPartBytes);
+        var listBytes = all.Count * Unsafe.SizeOf<KeyRecord>();
+        var held = new KeysSize(all.Count / parts, listBytes + (all.CopiedBytes / parts), all.SharedBytes / parts, all.FirstShared);
+        return room?.Reserve(held) ?? (object)selected;
     }
 
     private static bool IsSmall(VersionedKeys keys, RangeRequest range)
@@ -267,7 +277,7 @@ internal sealed class LocalClient : IDisposable
 
     /// <summary>Runs a small read under the lock, and any other on a capture.</summary>
     private async ValueTask<StoreResponse> ReadKeysAsync<TRequest>(
-        TRequest request, Caller caller, bool isSerializable, Func<VersionedKeys, TRequest, StoreResponse> read)
+        TRequest request, Caller caller, bool isSerializable, Func<VersionedKeys, TRequest, IResponseRoom?, IMessage> read)
         where TRequest : IMessage
     {
         var outcome = await ReadLockedAsync(request, caller.Token, isSerializable, ReadOrCapture).ConfigureAwait(false);
@@ -277,14 +287,36 @@ internal sealed class LocalClient : IDisposable
         }
 
         using var capture = (VersionedKeys)outcome;
-        return await _scans.RunAsync(caller, request.CalculateSize(), () => read(capture, request)).ConfigureAwait(false)
-            ?? new StoreResponse(StoreErrors.TooManyRequests, capture.Revision);
+        var body = await ScanAsync(caller, request, () => read(capture, request, caller.Room)).ConfigureAwait(false);
+        return new StoreResponse((IMessage)body, capture.Revision);
 
         object ReadOrCapture(KeyValueStore store, TRequest permitted)
         {
             var keys = store.State.Keys;
-            return permitted is RangeRequest range && IsSmall(keys, range) ? read(keys, permitted) : keys.Capture();
+            var small = permitted is RangeRequest range && IsSmall(keys, range) ? read(keys, permitted, caller.Room) : null;
+            return small is null || caller.Room is { IsWaiting: true } ? keys.Capture() : new StoreResponse(small, keys.Revision);
         }
+    }
+
+    /// <summary>Runs a read of a capture in its turn. If its response finds no room, it waits for that, and runs once more.</summary>
+    private async Task<object> ScanAsync(Caller caller, IMessage request, Func<object> read)
+    {
+        var clock = RaftClient.System.Scheduler;
+        var deadline = clock.HighResMonotonicClock + caller.Timeout;
+        while (caller.Room is not { IsWaiting: true } room || await room.WaitAsync(WaitFor(TimeLeft())).ConfigureAwait(false))
+        {
+            var outcome = await _scans.RunAsync(caller with { Timeout = TimeLeft() }, request.CalculateSize(), read).ConfigureAwait(false);
+            if (caller.Room is not { IsWaiting: true })
+            {
+                return outcome ?? StoreErrors.TooManyRequests;
+            }
+        }
+
+        return StoreErrors.TooManyRequests;
+
+        TimeSpan TimeLeft() => ClientRequest.TimeUntil(deadline, clock.HighResMonotonicClock);
+
+        static TimeSpan WaitFor(TimeSpan timeLeft) => Deadlines.AtServer(TimeSpan.Zero, timeLeft);
     }
 
     /// <summary>
@@ -338,8 +370,8 @@ internal sealed class LocalClient : IDisposable
 internal readonly record struct Caller(
     Secret Token, int Flow, TimeSpan Timeout, bool IsUrgent = false, CancellationToken Cancellation = default)
 {
-    /// <summary>If set, a large read keeps its turn until then. Otherwise results would pile up faster than they are formatted.</summary>
-    public Task? WhenFormatted { get; init; }
+    /// <summary>If set, a read waits for room there before it builds a large response.</summary>
+    public IResponseRoom? Room { get; init; }
 }
 
 /// <summary>A hash of the keys and values at some revision, with the store's newest and oldest revisions.</summary>

@@ -33,7 +33,8 @@ internal sealed class LocalWatch : IDisposable
     public bool IsSyncedAt(long revision) => _isWaiting && _watcher.NextRevision - 1 <= revision;
 
     /// <summary>Adds the events of whole revisions to the list. It releases the lock between the pages of a large revision.</summary>
-    public WatchProgress Read(List<Event> events)
+    /// <remarks>If the events find no room, the watch stays before them, and nothing wakes it.</remarks>
+    public WatchProgress Read(List<Event> events, IResponseRoom room)
     {
         while (true)
         {
@@ -59,12 +60,22 @@ internal sealed class LocalWatch : IDisposable
             var first = _watcher.NextRevision;
             _watcher.Read(keys, events);
             var isWithinFirstRevision = _watcher.Skip > 0 && _watcher.NextRevision == first;
-            if (!isWithinFirstRevision)
+            if (isWithinFirstRevision)
             {
-                UnreadPartialRevision(events);
-                WaitOrWake(store.State);
-                return new WatchProgress(WatchOutcome.Read, keys.Revision);
+                continue;
             }
+
+            UnreadPartialRevision(events);
+            room.Reserve(default(KeysSize).With(events));
+            if (room.IsWaiting)
+            {
+                _watcher.SkipTo(events[0].Kv.ModRevision);
+                events.Clear();
+                return new WatchProgress(WatchOutcome.NoRoom, keys.Revision);
+            }
+
+            WaitOrWake(store.State);
+            return new WatchProgress(WatchOutcome.Read, keys.Revision);
         }
     }
 
@@ -109,10 +120,11 @@ internal sealed record WatchPermit(UserLogin? Login, WatchKeys Keys, long Revisi
 /// <summary>The result of reading a watch. <c>Revision</c> is the store's newest, or its oldest if the watch is compacted.</summary>
 internal readonly record struct WatchProgress(WatchOutcome Outcome, long Revision);
 
-/// <summary>How a read of a watch has ended. A watch continues only after <c>Read</c>.</summary>
+/// <summary>How a read of a watch has ended. A watch continues only after <c>Read</c> or <c>NoRoom</c>.</summary>
 internal enum WatchOutcome
 {
     Read,
+    NoRoom,
     Compacted,
     Denied,
 

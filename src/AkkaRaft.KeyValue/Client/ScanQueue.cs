@@ -56,7 +56,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         }
         finally
         {
-            _ = EndAsync(ticket, after: caller.WhenFormatted ?? Task.CompletedTask);
+            End(ticket);
         }
     }
 
@@ -79,9 +79,8 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         StartWaiting();
     }
 
-    private async Task EndAsync(Ticket<Scan> ticket, Task after)
+    private void End(Ticket<Scan> ticket)
     {
-        await after.ConfigureAwait(false);
         using var scope = _gate.EnterScope();
         _running--;
         ticket.Complete(clock.HighResMonotonicClock);

@@ -24,6 +24,9 @@ internal readonly record struct KeyRecord(ReadOnlyMemory<byte> Bytes, SharedReco
 
     public ReadOnlySpan<byte> Value => Shared is null ? Bytes.Span[(HeadOffset + KeyHead.Size)..] : Rest;
 
+    /// <summary>The value. If it has at least <see cref="SharedRecord.MinValueBytes"/>, its bytes never change.</summary>
+    public ReadOnlyMemory<byte> ValueMemory => Shared?.Value ?? Bytes[(HeadOffset + KeyHead.Size)..];
+
     public UInt128 Hash => HasHead ? HashOfBothParts() : 0;
 
     private int HeadOffset => sizeof(int) + MemoryMarshal.Read<int>(Bytes.Span);
@@ -48,10 +51,11 @@ internal readonly record struct KeyRecord(ReadOnlyMemory<byte> Bytes, SharedReco
     public Proto.KeyValue ToMessage(bool keyOnly = false)
     {
         var head = Head;
+        var value = keyOnly ? default : ValueMemory;
         return new Proto.KeyValue
         {
             Key = ByteString.CopyFrom(Key),
-            Value = keyOnly ? ByteString.Empty : ByteString.CopyFrom(Value),
+            Value = value.Length < SharedRecord.MinValueBytes ? ByteString.CopyFrom(value.Span) : UnsafeByteOperations.UnsafeWrap(value),
             CreateRevision = head.CreateRevision,
             ModRevision = head.ModRevision,
             Version = head.Version,

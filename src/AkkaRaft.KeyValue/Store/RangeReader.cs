@@ -37,16 +37,23 @@ internal static class RangeReader
     public static StoreError? Check(VersionedKeys keys, RangeRequest range) => Validate(range) ?? CheckRevision(keys, range.Revision);
 
     /// <summary>Runs a request that has passed <see cref="Check"/>.</summary>
-    public static RangeResponse Read(VersionedKeys keys, RangeRequest range)
+    public static RangeResponse Read(VersionedKeys keys, RangeRequest range) => ResponseOf(keys, range, Select(keys, range));
+
+    /// <summary>Runs any request, if there is room for its response. Returns that response or an error.</summary>
+    public static IMessage Read(VersionedKeys keys, RangeRequest range, IResponseRoom? room)
     {
-        var selected = Select(keys, range);
-        var response = new RangeResponse { Header = new() { Revision = keys.Revision }, Count = selected.Count, More = selected.More };
-        foreach (var record in selected.Records)
+        if (Check(keys, range) is { } invalid)
         {
-            response.Kvs.Add(record.ToMessage(range.KeysOnly));
+            return invalid;
         }
 
-        return response;
+        var selected = Select(keys, range);
+        if (room?.Reserve(default(KeysSize).With(selected.Records, range.KeysOnly)) is { } noRoom)
+        {
+            return noRoom;
+        }
+
+        return ResponseOf(keys, range, selected);
     }
 
     /// <summary>Reads keys in order without counting the rest, so that a page of a large range is cheap.</summary>
@@ -105,6 +112,17 @@ internal static class RangeReader
 
     /// <summary>The most keys to return. In a request, 0 means no limit.</summary>
     public static int LimitOf(RangeRequest range) => range.Limit is > 0 and < int.MaxValue ? (int)range.Limit : int.MaxValue;
+
+    private static RangeResponse ResponseOf(VersionedKeys keys, RangeRequest range, Selection selected)
+    {
+        var response = new RangeResponse { Header = new() { Revision = keys.Revision }, Count = selected.Count, More = selected.More };
+        foreach (var record in selected.Records)
+        {
+            response.Kvs.Add(record.ToMessage(range.KeysOnly));
+        }
+
+        return response;
+    }
 
     private static IEnumerable<KeyRecord> Sort(List<KeyRecord> records, RangeRequest range)
     {

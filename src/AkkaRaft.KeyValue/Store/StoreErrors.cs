@@ -26,6 +26,8 @@ internal static class StoreErrors
     public static StoreError Denied => Of(PermissionDenied, "permission denied");
     public static StoreError NoSpace => Of(ResourceExhausted, "mvcc: database space exceeded");
     public static StoreError ResponseTooLarge => Of(ResourceExhausted, "response is too large; read the keys separately");
+    public static StoreError ResponseExceedsMemory =>
+        Of(ResourceExhausted, "response is too large for the member's memory; read the keys in pages, with a limit");
     public static StoreError TooManyRequests => Of(ResourceExhausted, "too many requests");
     public static StoreError TooManyKeys =>
         Of(ResourceExhausted, "too many keys for one request; delete smaller ranges, or raise the limit on keys per write");

@@ -36,6 +36,7 @@ internal sealed class Transaction
     private readonly List<PutRequest> _puts = [];
     private bool _hasDeleted;
     private long _copiedBytes;
+    private KeysSize _responseSize;
 
     // These budgets keep a small request from reading the whole store thousands of times.
     private long _bytesLeft;
@@ -60,6 +61,9 @@ internal sealed class Transaction
         _visitsLeft = MinReadOnlyVisits + (2L * capture.Tree.Count) + capture.Changes.Count;
     }
 
+    /// <summary>If set, a read-only transaction runs only if there is room for its response.</summary>
+    public IResponseRoom? Room { get; init; }
+
     private StoreState State => _state ?? throw new InvalidOperationException("A read-only transaction cannot write.");
 
     public IMessage Run(TxnRequest txn)
@@ -67,6 +71,11 @@ internal sealed class Transaction
         if ((RequestRules.Validate(txn) ?? Plan(txn)) is { } error)
         {
             return error;
+        }
+
+        if (Room?.Reserve(_responseSize) is { } noRoom)
+        {
+            return noRoom;
         }
 
         // Deletes work even while the store is full, because they are how space is freed.
@@ -206,6 +215,11 @@ internal sealed class Transaction
         var puts = _puts.FindAll(put => range.Contains(put.Key.Span));
         var mayChange = _hasDeleted || puts.Count > 0;
         var records = mayChange ? _keys.In(range, read.Revision) : RangeReader.Select(_keys, read).Records;
+        if (Room is not null)
+        {
+            _responseSize = _responseSize.With(records, read.KeysOnly);
+        }
+
         var sizes = records.Select(record => SizeOf(record.Key, record.Value))
             .Concat(puts.Select(put => SizeOf(put.Key.Span, put.Value.Span)));
         var limit = RangeReader.LimitOf(read);

@@ -138,7 +138,9 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>Adds a change from a snapshot.</summary>
     public void LoadChange(long revision, KeyEventKind kind, KeyRecord previous)
     {
-        AddChange(revision, kind, previous);
+        // Responses refer to large values, so those need arrays of their own.
+        var retired = previous.Length >= SharedRecord.MinValueBytes ? previous.Bytes.ToArray() : null;
+        AddChange(revision, kind, previous, retired);
         Hash += previous.Hash;
     }
 

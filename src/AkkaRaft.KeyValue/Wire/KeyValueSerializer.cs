@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
@@ -25,6 +26,11 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     private static readonly uint KeyTag = WireFormat.MakeTag(PutRequest.KeyFieldNumber, WireFormat.WireType.LengthDelimited);
     private static readonly uint ValueTag = WireFormat.MakeTag(PutRequest.ValueFieldNumber, WireFormat.WireType.LengthDelimited);
 
+    private static readonly string WatchedManifest = RowOf(new KeysWatched()).ResponseManifest;
+
+    /// <summary>The watchers of one key get the same array. Each keeps its last event, so they must share that too.</summary>
+    private readonly ConditionalWeakTable<byte[], object> _pages = [];
+
     public override int Identifier => Id;
 
     public override string Manifest(object o)
@@ -46,7 +52,8 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
         var separator = manifest.IndexOf(IResultSelector.Separator);
         if (separator < 0)
         {
-            return Read(bytes, manifest);
+            var isShared = bytes.Length >= SharedRecord.MinValueBytes && manifest == WatchedManifest;
+            return isShared ? _pages.GetValue(bytes, page => Read(page, WatchedManifest)) : Read(bytes, manifest);
         }
 
         var response = Read(bytes, manifest[..separator]) as StoreResponse

@@ -65,22 +65,6 @@ public sealed class ScanQueueTests : ITimeProvider
     }
 
     [Fact]
-    public async Task A_read_keeps_its_turn_until_its_response_is_formatted()
-    {
-        var formatting = new TaskCompletionSource();
-        var large = ReadAsync(Flooder with { WhenFormatted = formatting.Task });
-        _first.SetResult("");
-        await large;
-
-        var late = ReadAsync(Flooder with { Timeout = TimeSpan.FromSeconds(1) });
-        HighResMonotonicClock = TimeSpan.FromSeconds(1);
-        formatting.SetResult();
-
-        Assert.Null(await late);
-        Assert.Equal("2", await ReadAsync(Flooder));
-    }
-
-    [Fact]
     public async Task A_connection_has_at_most_128_MiB_of_reads_waiting()
     {
         var flood = Enumerable.Range(0, 40).Select(_ => ReadAsync(Flooder, requestBytes: 4 << 20)).ToList();

@@ -184,7 +184,8 @@ public sealed class RequestBudgetTests
         public Call As(string user)
         {
             var login = new UserLogin(user, ByteString.Empty);
-            Http.Features.Set(new EtcdCall(Member: null!, new(), Token: default, Http) { Method = "KV/Put", Login = login, Log = null! });
+            Http.Features.Set(
+                new EtcdCall(Member: null!, new(), Token: default, Http) { Method = "KV/Put", Login = login, Log = null!, Room = null! });
             return this;
         }
 

@@ -1,0 +1,16 @@
+using AkkaRaft.KeyValue.Proto;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>One call's part of the budget of answers. A read asks it before it builds a response.</summary>
+internal interface IResponseRoom
+{
+    /// <summary>Whether the last reservation has found no room, and waits for it.</summary>
+    bool IsWaiting { get; }
+
+    /// <summary>Reserves room for a response, or returns why it cannot be built now. Small responses always pass.</summary>
+    StoreError? Reserve(KeysSize size);
+
+    /// <summary>Waits until the last reservation has its room, so that a second attempt passes. Returns false if it gives up.</summary>
+    Task<bool> WaitAsync(TimeSpan timeout);
+}
