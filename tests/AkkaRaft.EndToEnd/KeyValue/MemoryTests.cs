@@ -103,17 +103,7 @@ public sealed class MemoryTests
         }
     }
 
-    /// <summary>
-    /// The nodes get the limits that .NET derives from a container's. No kernel enforces them, so the tests check the peak.
-    /// </summary>
-    private static TestClusterOptions Within(long limit) => new()
-    {
-        Environment = new Dictionary<string, string>
-        {
-            ["DOTNET_GCTotalPhysicalMemory"] = $"{limit:x}",
-            ["DOTNET_GCHeapHardLimit"] = $"{limit * 3 / 4:x}",
-        },
-    };
+    private static TestClusterOptions Within(long limit) => new() { Environment = MemoryLimit.EnvironmentOf(limit) };
 
     private static long LimitFor(long stateMiB) => (384 + (3 * stateMiB)) * MiB;
 

@@ -1,0 +1,346 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Http.Json;
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.EndToEnd.Etcd;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
+using Etcdserverpb;
+using Google.Protobuf;
+using Grpc.Core;
+using Xunit.Abstractions;
+
+namespace AkkaRaft.EndToEnd.KeyValue;
+
+/// <summary>
+/// Many readers of large answers, on each interface, against nodes with the heap of a 540 MiB container. Each test ends with the same
+/// leader, and with a write.
+/// </summary>
+[Collection(nameof(MemoryTests))]
+[Trait("Lane", "nightly-answers")]
+public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    private const int Megabyte = 1_000_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly Dictionary<string, string> Limits = MemoryLimit.EnvironmentOf(MemoryLimit.SmallContainer);
+
+    private readonly TestCluster _cluster = TestCluster.Start(new TestClusterOptions { WithEtcd = true, Environment = Limits });
+    private int _leader;
+    private Term _term;
+
+    private KeyValueClient Store => _cluster.Session.KeyValue;
+
+    private string Url => _cluster.EtcdUrls[_leader];
+
+    public async Task InitializeAsync()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(_cluster.WaitForEtcdAsync));
+        _leader = await ClusterChecks.LeaderAsync(_cluster);
+        _term = (await _cluster.Client.StatusAsync(_cluster.Contacts[_leader])).Term;
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    /// <summary>Regression: the leader built every answer before it sent one, and hung in garbage collection.</summary>
+    [Theory]
+    [InlineData(1_000, Megabyte)]
+    [InlineData(10_000, Megabyte / 10)]
+    public async Task All_watchers_of_a_client_with_the_same_limit_get_a_large_value(int watchers, int valueBytes)
+    {
+        using var client = StartReaders("watch", watchers);
+        await client.PrintsAsync("watching");
+
+        await Store.SetAsync("large", new byte[valueBytes]);
+        await Store.SetAsync("large", new byte[valueBytes]);
+        await Store.SetAsync("large", "");
+
+        Assert.True(await client.ExitCodeAsync(Patience) == 0, client.LastLines);
+        Assert.Contains($"received {2L * watchers * valueBytes} bytes", client.Lines);
+        await AssertUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task A_thousand_clients_whose_watches_differ_get_a_large_value()
+    {
+        var clients = Enumerable.Range(0, 1_000).Select(_ => _cluster.Session.To(_cluster.Contacts)).ToList();
+        var key = new string('k', clients.Count);
+        var from = (await Store.SetAsync("start", "")).Revision + 1;
+        var watchers = clients.Select(
+            (client, number) => client.KeyValue.WatchAsync(key[number..], from).Select(change => change.Entry.Value.Length).FirstAsync());
+        var watching = Task.WhenAll(watchers.Select(watcher => watcher.AsTask()));
+        await Task.WhenAll(clients.Select(client => client.KeyValue.GetAsync("start")));
+
+        await Store.SetAsync(key, new byte[Megabyte]);
+
+        Assert.All(await WhileWritingAsync(watching), length => Assert.Equal(Megabyte, length));
+        await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+        await AssertUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task Actors_that_ask_for_a_large_value_at_once_are_each_answered_or_rejected()
+    {
+        await Store.SetAsync("large", new byte[Megabyte]);
+        var config = ConfigurationFactory.ParseString("akka.loglevel = OFF").WithFallback(KeyValueConfiguration.ClientConfig);
+        var systems = Enumerable.Range(0, 20).Select(_ => ActorSystem.Create("client", config)).ToList();
+        var nodes = systems.Select((system, number) => system.ActorSelection(_cluster.Contacts[number % 3])).ToList();
+        await Task.WhenAll(nodes.Select(node => node.ResolveOne(Patience)));
+
+        var outcomes = await WhileWritingAsync(Task.WhenAll(Enumerable.Range(0, 1_000).Select(async number =>
+            await nodes[number % nodes.Count].Ask<Raft.Reply>(new Raft.Query(new GetKey("large")), Patience) switch
+            {
+                Raft.Answered { Result: KeyRead { Entry.Value.Length: Megabyte } } => true,
+                Raft.QueryFailed { Reason: RejectionReason.Overloaded } => false,
+                var other => throw new InvalidOperationException($"{other}"),
+            })));
+
+        await Task.WhenAll(systems.Select(system => system.Terminate()));
+        await AssertSomeAnsweredAsync(outcomes);
+    }
+
+    [Theory]
+    [InlineData(1_000, Megabyte, 50)]
+    [InlineData(10_000, Megabyte / 10, 2)]
+    public async Task All_grpc_watchers_get_a_large_value(int watchers, int valueBytes, int connections)
+    {
+        var clients = Enumerable.Range(0, connections).Select(_ => new Stubs(Url)).ToList();
+        var calls = Enumerable.Range(0, watchers).Select(number => clients[number % connections].Watch()).ToList();
+        await Parallel.ForEachAsync(calls, async (call, _) => await call.CreateAsync("large"));
+
+        await Store.SetAsync("large", new byte[valueBytes]);
+        var lengths = await WhileWritingAsync(Task.WhenAll(calls.Select(async call => (await call.NextAsync()).Events[0].Kv.Value.Length)));
+
+        Assert.All(lengths, length => Assert.Equal(valueBytes, length));
+        clients.ForEach(client => client.Dispose());
+        await AssertUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task Grpc_watchers_that_do_not_read_hold_up_nobody_and_lose_nothing()
+    {
+        using var idle = new Stubs(Url);
+        using var other = new Stubs(Url);
+        var calls = Enumerable.Range(0, 1_000).Select(_ => idle.Watch()).ToList();
+        await Parallel.ForEachAsync(calls, async (call, _) => await call.CreateAsync("large"));
+
+        await Store.SetAsync("large", new byte[Megabyte]);
+        for (var reads = 0; reads < 100; reads++)
+        {
+            Assert.Equal(Megabyte, (await other.ListAsync("large")).Kvs[0].Value.Length);
+        }
+
+        var lengths = await Task.WhenAll(calls.Select(async call => (await call.NextAsync()).Events[0].Kv.Value.Length));
+        Assert.All(lengths, length => Assert.Equal(Megabyte, length));
+        await AssertUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task All_grpc_watchers_get_a_revision_with_many_small_events()
+    {
+        await FillAsync(keys: 20_000, valueBytes: 50);
+        var clients = Enumerable.Range(0, 20).Select(_ => new Stubs(Url)).ToList();
+        var calls = Enumerable.Range(0, 200).Select(number => clients[number % clients.Count].Watch()).ToList();
+        var request = new WatchCreateRequest { Key = Stubs.Bytes("key"), RangeEnd = Stubs.EndOf("key"), PrevKv = true };
+        await Parallel.ForEachAsync(calls, async (call, _) => await call.CreateAsync(request));
+
+        await clients[0].Kv.DeleteRangeAsync(new() { Key = request.Key, RangeEnd = request.RangeEnd });
+        var counts = await WhileWritingAsync(Task.WhenAll(calls.Select(async call =>
+        {
+            using (call)
+            {
+                return (await call.NextAsync()).Events.Count(change => change.PrevKv.Value.Length == 50);
+            }
+        })));
+
+        Assert.All(counts, count => Assert.Equal(20_000, count));
+        clients.ForEach(client => client.Dispose());
+        await AssertUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task All_json_watchers_get_a_large_value()
+    {
+        using var http = new HttpClient { Timeout = Patience };
+        var streams = new ConcurrentBag<StreamReader>();
+        await Parallel.ForAsync(0, 1_000, async (_, cancellation) =>
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{Url}/v3/watch");
+            request.Content = JsonContent.Create(new { create_request = new { key = Stubs.Bytes("large").ToBase64() } });
+            var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellation));
+            Assert.Contains("created", await lines.ReadLineAsync(cancellation));
+            streams.Add(lines);
+        });
+
+        await Store.SetAsync("large", new byte[Megabyte]);
+        var lengths = await WhileWritingAsync(Task.WhenAll(streams.Select(async lines =>
+        {
+            using (lines)
+            {
+                return (await lines.ReadLineAsync())!.Length;
+            }
+        })));
+
+        Assert.All(lengths, length => Assert.InRange(length, Megabyte * 4 / 3, Megabyte * 3 / 2));
+        await AssertUnharmedAsync();
+    }
+
+    /// <summary>Regression: the process aborted at 40 ranges.</summary>
+    [Theory]
+    [InlineData("range", 40, 100_000)]
+    [InlineData("range", 400, 100_000)]
+    [InlineData("range", 400, 1_000)]
+    [InlineData("transaction", 400, 1_000)]
+    [InlineData("json", 400, 100_000)]
+    public async Task Reads_of_20_MB_at_once_are_each_answered_or_rejected(string kind, int reads, int valueBytes)
+    {
+        var keys = 20 * Megabyte / valueBytes;
+        await FillAsync(keys, valueBytes);
+        using var http = new HttpClient { Timeout = Patience };
+        var clients = Enumerable.Range(0, 40).Select(_ => new Stubs(Url)).ToList();
+        var range = new RangeRequest { Key = Stubs.Bytes("key"), RangeEnd = Stubs.EndOf("key") };
+
+        var outcomes = await WhileWritingAsync(Task.WhenAll(Enumerable.Range(0, reads).Select(
+            number => kind == "json" ? ReadJsonAsync() : ReadAsync(clients[number % clients.Count]))));
+
+        clients.ForEach(client => client.Dispose());
+        await AssertSomeAnsweredAsync(outcomes);
+
+        async Task<bool> ReadAsync(Stubs client)
+        {
+            try
+            {
+                var response = kind == "range"
+                    ? await client.Kv.RangeAsync(range)
+                    : (await client.Kv.TxnAsync(new() { Success = { new RequestOp { RequestRange = range } } })).Responses[0].ResponseRange;
+                Assert.Equal((keys, keys), (response.Count, response.Kvs.Count(pair => pair.Value.Length == valueBytes)));
+                return true;
+            }
+            catch (RpcException failure) when (failure.Status.Detail == "etcdserver: too many requests")
+            {
+                return false;
+            }
+        }
+
+        async Task<bool> ReadJsonAsync()
+        {
+            var request = new { key = range.Key.ToBase64(), range_end = range.RangeEnd.ToBase64() };
+            using var response = await http.PostAsJsonAsync($"{Url}/v3/kv/range", request);
+            var isAnswered = response.StatusCode != HttpStatusCode.TooManyRequests;
+            Assert.True(!isAnswered || response.Content.Headers.ContentLength > 20 * Megabyte, $"{response}");
+            return isAnswered;
+        }
+    }
+
+    [Fact]
+    public async Task Clients_that_list_20_MB_at_once_are_each_answered_or_rejected()
+    {
+        await FillAsync(keys: 20, Megabyte);
+        var clients = Enumerable.Range(0, 400).Select(_ => _cluster.Session.To(_cluster.Contacts)).ToList();
+
+        var outcomes = await WhileWritingAsync(Task.WhenAll(clients.Select(async client =>
+        {
+            try
+            {
+                Assert.Equal(20, await client.KeyValue.ListAsync("key").CountAsync());
+                return true;
+            }
+            catch (QueryFailedException failure) when (failure.Reason == RejectionReason.Overloaded)
+            {
+                return false;
+            }
+        })));
+
+        await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+        await AssertSomeAnsweredAsync(outcomes);
+    }
+
+    [Fact]
+    public async Task Writes_that_return_a_large_value_to_a_paused_client_do_not_exhaust_the_heap()
+    {
+        await Store.SetAsync("large", new byte[Megabyte]);
+        using var client = new Stubs(Url);
+        var put = new RequestOp { RequestPut = Stubs.PutOf("small") };
+        var read = new RequestOp { RequestRange = new() { Key = Stubs.Bytes("large") } };
+        var method = new Method<TxnRequest, TxnResponse>(
+            MethodType.ServerStreaming, "etcdserverpb.KV", "Txn", Marshallers.Create(txn => txn.ToByteArray(), TxnRequest.Parser.ParseFrom),
+            Marshallers.Create(txn => txn.ToByteArray(), TxnResponse.Parser.ParseFrom));
+
+        // Unlike a unary call, a stream is not read until its caller does that.
+        var calls = Enumerable.Range(0, 1_000)
+            .Select(_ => client.Calls.AsyncServerStreamingCall(method, null, default, new TxnRequest { Success = { put, read } })).ToList();
+        await WhileWritingAsync(Task.WhenAll(calls.Select(call => call.ResponseHeadersAsync)));
+
+        calls.ForEach(call => call.Dispose());
+        await AssertUnharmedAsync();
+    }
+
+    /// <summary>Regression: each waiter downloaded the whole queue, and ten times the waiters took nine times the memory.</summary>
+    [Fact]
+    public async Task Ten_times_the_waiters_of_a_lock_take_their_client_little_more_memory()
+    {
+        var few = await PeakOfAsync(200);
+        var many = await PeakOfAsync(2_000);
+
+        output.WriteLine($"200 waiters: {few >> 20} MiB; 2,000 waiters: {many >> 20} MiB");
+        Assert.InRange(many, 0, few * 3 / 2);
+        await AssertUnharmedAsync();
+
+        async Task<long> PeakOfAsync(int waiters)
+        {
+            using var client = StartReaders("lock", waiters);
+            Assert.True(await client.ExitCodeAsync(Patience) == 0, client.LastLines);
+            return long.Parse(client.Lines.Single(line => line.StartsWith("peak ", StringComparison.Ordinal))["peak ".Length..]);
+        }
+    }
+
+    private RunningProgram StartReaders(string kind, int count) => new(
+        _cluster.Folder, ["dotnet", typeof(ReadersCommand).Assembly.Location, ReadersCommand.Name, kind, $"{count}", .. _cluster.Contacts],
+        Limits.ToDictionary(limit => limit.Key, string? (limit) => limit.Value));
+
+    private Task FillAsync(int keys, int valueBytes) => Parallel.ForAsync(
+        0, keys, new ParallelOptions { MaxDegreeOfParallelism = valueBytes > 10_000 ? 4 : 256 },
+        async (number, cancellation) => await Store.SetAsync($"key{number}", new byte[valueBytes], cancellationToken: cancellation));
+
+    /// <summary>Another client writes until the readers are done. Each write must succeed within the default timeout.</summary>
+    private async Task<T> WhileWritingAsync<T>(Task<T> readers)
+    {
+        await using var writer = _cluster.StartSession(TimeSpan.FromSeconds(5));
+        var watch = Stopwatch.StartNew();
+        var writes = 0;
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (!readers.IsCompleted && watch.Elapsed < Patience && await pace.WaitForNextTickAsync())
+        {
+            await writer.KeyValue.SetAsync("other", $"{writes++}");
+        }
+
+        output.WriteLine($"{writes} other writes in {watch.Elapsed.TotalSeconds:0.0} s");
+        return await readers.WaitAsync(TimeSpan.Zero);
+    }
+
+    private async Task AssertSomeAnsweredAsync(bool[] outcomes)
+    {
+        output.WriteLine($"{outcomes.Count(isAnswered => isAnswered)} of {outcomes.Length} were answered");
+        Assert.Contains(true, outcomes);
+        await AssertUnharmedAsync();
+    }
+
+    private async Task AssertUnharmedAsync()
+    {
+        await Store.SetAsync("last", "write");
+        var status = await _cluster.Client.StatusAsync(_cluster.Contacts[_leader]);
+        Assert.Equal((RaftRole.Leader, _term), (status.Role, status.Term));
+        foreach (var node in Enumerable.Range(0, 3))
+        {
+            using var process = Process.GetProcessById(_cluster.ProcessId(node));
+            output.WriteLine($"{_cluster.Nodes[node].Name} has used {process.PeakWorkingSet64 >> 20} MiB");
+            Assert.InRange(process.PeakWorkingSet64, 0, MemoryLimit.SmallContainer);
+            Assert.DoesNotContain("OutOfMemory", _cluster.LastLines(node));
+        }
+    }
+}
