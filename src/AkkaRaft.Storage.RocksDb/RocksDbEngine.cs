@@ -41,7 +41,7 @@ internal sealed class RocksDbEngine : IStorageEngine
             "compression=kLZ4Compression",
             "compression_opts={max_compressed_bytes_per_kb=768}",
 
-            // Commands wait while a snapshot writes the buffer. That takes about 10 ms for each MiB.
+            // Writes are held in memory while a snapshot flushes the buffer. That takes about 10 ms for each MiB.
             "write_buffer_size=4M",
             "max_write_buffer_number=3",
             "memtable_whole_key_filtering=true",

@@ -13,6 +13,10 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
     private readonly EmptyRanges _empty = new();
     private readonly SequenceEnds _ends = new();
     private readonly RecentWrites _recent = new();
+    private readonly HeldWrites _held = new();
+
+    /// <summary>The save for which writes are held, or null.</summary>
+    private PendingSave? _save;
 
     public static StorageEngineException FailureOf(RocksDbException cause) => new($"RocksDB reports: {cause.Message}", cause)
     {
@@ -22,7 +26,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 
     public StoredRow? Find(byte[] key)
     {
-        if (_recent.Find(key) is { } written)
+        if ((_recent.Find(key) ?? _held.Rows.Find(key)) is { } written)
         {
             return written.IsRemoval ? null : written;
         }
@@ -56,7 +60,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
         }
 
         WriteRecent();
-        using var cursor = new Cursor(database, range, new ReadOptions());
+        using var cursor = new Cursor(database, _held.Rows, range, new ReadOptions());
         for (var rest = range; NextRow(cursor, rest) is { } row; rest = rest.After(row.Key))
         {
             yield return row;
@@ -70,32 +74,23 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
             _recent.Put(row);
         }
 
-        if (_recent.IsFull)
+        if (_held.IsFull)
+        {
+            _save?.Finish();
+        }
+
+        if (_recent.IsFull || _save is { IsOver: true })
         {
             WriteRecent();
         }
     }
 
-    public void Save(string folder)
+    public PendingSave BeginSave(string folder)
     {
+        _save?.Finish();
         WriteRecent();
-
-        // RocksDB reads paths as UTF-8. On Windows, Checkpoint.Save of the package (11.12) passes them in the ANSI code page.
-        var path = Marshal.StringToCoTaskMemUTF8(folder);
-        try
-        {
-            // This flushes the buffer. With a log_size_for_flush above 0, it would rely on the log and lose the latest writes.
-            using var checkpoint = database.Checkpoint();
-            Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, path, log_size_for_flush: 0);
-        }
-        catch (RocksDbException cause)
-        {
-            throw FailureOf(cause);
-        }
-        finally
-        {
-            Marshal.FreeCoTaskMem(path);
-        }
+        _save = new PendingSave(() => CreateCheckpoint(folder));
+        return _save;
     }
 
     public void Verify(IEnumerable<string> fileNames)
@@ -114,32 +109,88 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
     public IRowView TakeView()
     {
         WriteRecent();
-        return new View(database, database.CreateSnapshot());
+        return new View(database, database.CreateSnapshot(), _held.Rows.Copy());
     }
 
-    public void Dispose() => database.Dispose();
+    public void Dispose()
+    {
+        // Closing the database under a checkpoint would crash.
+        _save?.Finish();
+        database.Dispose();
+    }
 
-    /// <summary>Passes the recent writes to RocksDB. Any read other than a lookup must do that first.</summary>
+    private void CreateCheckpoint(string folder)
+    {
+        // RocksDB reads paths as UTF-8. On Windows, Checkpoint.Save of the package (11.12) passes them in the ANSI code page.
+        var path = Marshal.StringToCoTaskMemUTF8(folder);
+        try
+        {
+            // This flushes the buffer. With a log_size_for_flush above 0, it would rely on the log and lose the latest writes.
+            using var checkpoint = database.Checkpoint();
+            Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, path, log_size_for_flush: 0);
+        }
+        catch (RocksDbException cause)
+        {
+            throw FailureOf(cause);
+        }
+        finally
+        {
+            Marshal.FreeCoTaskMem(path);
+        }
+    }
+
+    /// <summary>Passes the recent writes to where a <see cref="Cursor"/> finds them. Only a lookup can do without that.</summary>
     private void WriteRecent()
     {
+        if (_save is { IsOver: true })
+        {
+            _save = null;
+            Store(_held.TakeAll());
+        }
+
         if (_recent.IsEmpty)
         {
             return;
         }
 
+        var rows = _recent.TakeAll();
+        rows.ForEach(OnWritten);
+        if (_save is null)
+        {
+            Store(rows);
+        }
+        else
+        {
+            rows.ForEach(_held.Put);
+        }
+    }
+
+    private void OnWritten(StoredRow row)
+    {
+        if (row.IsRemoval)
+        {
+            _empty.OnRemoved(row.Key);
+        }
+        else
+        {
+            _empty.OnAdded(row.Key);
+            _ends.OnAdded(row.Key);
+        }
+    }
+
+    /// <summary>Writes one batch. RocksDB never splits that among its buffers, so a large one does not wait for their flushes.</summary>
+    private void Store(List<StoredRow> rows)
+    {
         using var writes = new WriteBatch();
-        foreach (var row in _recent.TakeAll())
+        foreach (var row in rows)
         {
             if (row.IsRemoval)
             {
                 writes.Delete(row.Key);
-                _empty.OnRemoved(row.Key);
             }
             else
             {
                 writes.Put(row.Key, row.Value);
-                _empty.OnAdded(row.Key);
-                _ends.OnAdded(row.Key);
             }
         }
 
@@ -157,9 +208,9 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
     private StoredRow? NextRow(Cursor cursor, RowRange range)
     {
         var unknown = _empty.Skip(range);
-        var removedBefore = RemovedRowsPassed();
+        var removedBefore = RemovedRowsPassed() + cursor.RemovalsPassed;
         var row = unknown.IsEmpty ? null : cursor.Next(unknown, jumps: unknown != range);
-        if (unknown != range || RemovedRowsPassed() - removedBefore >= EmptyRanges.MinRemovedRows)
+        if (unknown != range || RemovedRowsPassed() + cursor.RemovalsPassed - removedBefore >= EmptyRanges.MinRemovedRows)
         {
             _empty.Add(row is { } found ? range.Before(found.Key) : range);
         }
@@ -176,7 +227,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
         return passed;
     }
 
-    private sealed class View(RocksDbSharp.RocksDb database, Snapshot snapshot) : IRowView
+    private sealed class View(RocksDbSharp.RocksDb database, Snapshot snapshot, MemoryRows held) : IRowView
     {
         public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(RowRange.AllTables), totals);
 
@@ -185,8 +236,8 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
         private IEnumerable<StoredRow> Scan(RowRange range)
         {
             // A view is read once and in full. It must not push the rows of commands out of the cache.
-            using var cursor = new Cursor(database, range, new ReadOptions().SetSnapshot(snapshot).SetFillCache(false));
-            while (cursor.Next(range, jumps: false) is { } row)
+            using var cursor = new Cursor(database, held, range, new ReadOptions().SetSnapshot(snapshot).SetFillCache(false));
+            for (var rest = range; cursor.Next(rest, jumps: false) is { } row; rest = rest.After(row.Key))
             {
                 yield return row;
             }

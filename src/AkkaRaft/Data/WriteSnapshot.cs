@@ -39,7 +39,7 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
     {
         // The user's capture comes last, because it may throw.
         Rows?.Dispose();
-        Saved?.Folder.Dispose();
+        Saved?.Dispose();
         Capture.Dispose();
     }
 

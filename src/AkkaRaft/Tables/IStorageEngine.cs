@@ -21,7 +21,7 @@ internal enum OpenMode
     /// <summary>The folder is empty.</summary>
     Create,
 
-    /// <summary>The folder has a copy of what <see cref="IRowDatabase.Save"/> has written.</summary>
+    /// <summary>The folder has a copy of what <see cref="IRowDatabase.BeginSave"/> has written.</summary>
     Write,
 
     /// <summary>The same, but the folder must not be changed.</summary>
@@ -31,8 +31,11 @@ internal enum OpenMode
 /// <summary>Rows on disk.</summary>
 internal interface IRowDatabase : IRowStore
 {
-    /// <summary>Creates a folder with all rows, and syncs its files. Those that are immutable are hard links.</summary>
-    void Save(string folder);
+    /// <summary>
+    /// Begins to create a folder with the rows as they are now. Its immutable files are hard links. This call waits for no sync, and the
+    /// database can be read and written until the save is over.
+    /// </summary>
+    PendingSave BeginSave(string folder);
 
     /// <summary>Checks that these immutable files still have the bytes that the engine has written.</summary>
     void Verify(IEnumerable<string> fileNames);

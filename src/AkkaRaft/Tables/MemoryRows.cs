@@ -59,7 +59,12 @@ internal sealed class MemoryRows : IRowStore, IRowView
 
     public void Clear() => _rows.Clear();
 
-    public IRowView TakeView() => new MemoryRows(_rows.ToImmutable());
+    /// <summary>Returns the first row of a range, which may be a removal.</summary>
+    public StoredRow? First(RowRange range) => IsEmpty ? null : Scan(range).Cast<StoredRow?>().FirstOrDefault();
+
+    public MemoryRows Copy() => new(_rows.ToImmutable());
+
+    public IRowView TakeView() => Copy();
 
     public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(RowRange.AllTables), totals);
 

@@ -53,6 +53,9 @@ internal sealed class TableState(IRowStore store) : IDisposable
 
     public IRowStore Store { get; private set; } = store;
 
+    /// <summary>Whether the current call is that of a command, and not a query or a migration.</summary>
+    public bool IsInCommand => _thread != NoThread && _access == TableAccess.Command;
+
     /// <summary>The totals with the writes of the current call.</summary>
     public RowTotals Totals { get; private set; }
 
@@ -198,7 +201,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
     /// <summary>Returns the first row of a range, from the writes or from the store. A write hides the stored row with its key.</summary>
     private StoredRow? TakeNext(RowRange range, Queue<StoredRow> stored)
     {
-        var written = _written.IsEmpty ? null : _written.Scan(range).Cast<StoredRow?>().FirstOrDefault();
+        var written = _written.First(range);
         if (!stored.TryPeek(out var next) || (written is { } first && range.Precedes(first.Key, next.Key)))
         {
             return written;

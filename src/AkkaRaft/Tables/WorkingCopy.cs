@@ -58,18 +58,19 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
         RememberShared(files);
     });
 
-    /// <summary>Begins a linked snapshot. Commands wait while the engine writes its buffer.</summary>
+    /// <summary>Begins a linked snapshot. Commands do not wait for it.</summary>
     public SavedRows Save(RowTotals totals)
     {
         var saved = new WorkFolder(snapshotDirectory);
-        Guarded(() =>
+        Write([RowCheck.RowOf(totals)]);
+        var save = Guarded(() => Database.BeginSave(saved.Path));
+        return new SavedRows(saved, save, stopped => Guarded(() =>
         {
-            Database.Write([RowCheck.RowOf(totals)]);
-            Database.Save(saved.Path);
+            save.Complete();
             PrivateFiles.Restrict([saved.Path]);
-        });
-        CrashPoint.Reached(CrashPoint.AfterRowsSave);
-        return new SavedRows(saved, stopped => Guarded(() => ListFiles(saved.Path, totals, stopped)));
+            CrashPoint.Reached(CrashPoint.AfterRowsSave);
+            return ListFiles(saved.Path, totals, stopped);
+        }));
     }
 
     public StoredRow? Find(byte[] key) => Guarded(() => Database.Find(key));

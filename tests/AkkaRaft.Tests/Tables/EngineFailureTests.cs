@@ -64,14 +64,16 @@ public sealed class EngineFailureTests : ShelfKit
         await AssertRowsEverywhere(Shelf.MigratedRows);
     }
 
-    [Fact]
-    public async Task A_full_disk_during_a_snapshot_is_not_mistaken_for_damage()
+    [Theory]
+    [InlineData(nameof(IRowDatabase.BeginSave))]
+    [InlineData(nameof(PendingSave.Complete))]
+    public async Task A_full_disk_during_a_snapshot_is_not_mistaken_for_damage(string operation)
     {
         await Fill(0, 10);
         await Snapshot(Servers);
         await Fill(10, 10);
         await AwaitConvergence();
-        _engine.Failing = nameof(IRowDatabase.Save);
+        _engine.Failing = operation;
 
         _ = Client.TakeSnapshotAsync(AddressOf(Node2));
         await Await(() => _engine.Failures > 0, "the snapshot to fail");

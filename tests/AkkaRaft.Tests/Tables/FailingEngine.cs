@@ -55,10 +55,16 @@ internal sealed class FailingEngine : IStorageEngine
             real.Write(batch);
         }
 
-        public void Save(string folder)
+        public PendingSave BeginSave(string folder)
         {
-            engine.Before(nameof(Save));
-            real.Save(folder);
+            engine.Before(nameof(BeginSave));
+            var save = real.BeginSave(folder);
+            return new PendingSave(() =>
+            {
+                using var canceledOnFailure = save;
+                engine.Before(nameof(PendingSave.Complete));
+                save.Complete();
+            });
         }
 
         public void Verify(IEnumerable<string> fileNames) => real.Verify(fileNames);

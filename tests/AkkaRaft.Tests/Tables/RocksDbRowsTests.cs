@@ -85,6 +85,7 @@ public sealed class RocksDbRowsTests : RowStoreContract, IDisposable
         Array.ForEach([.. Enumerable.Range(0, 1000)], key => rows.Set(key, Shelf.TextOf(key)));
         call.Complete();
         var saved = ((WorkingCopy)tables.Store).Save(tables.Totals);
+        saved.Save.Complete();
         using (var file = new FileStream(Directory.GetFiles(saved.Folder.Path, "*.sst").Single(), FileMode.Open, FileAccess.Write))
         {
             file.Position = file.Length / 2;
