@@ -67,6 +67,7 @@ public sealed class JournalTrimTests
         extent.Note(21, new JournalOwner("cluster", new ServerId("node1")) { TrimmedUpTo = 20 });
 
         Assert.InRange(new JournalTrim(extent).Begin()!.UpTo, 7, 8);
+        Assert.Equal(20, new JournalTrim(extent, isOneStep: true).Begin()!.UpTo);
     }
 
     private static DeletionDue Due(long upTo, int delayMs) => new(upTo, TimeSpan.FromMilliseconds(delayMs));

@@ -12,7 +12,8 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
 
     public SegmentHeader Header => header;
 
-    public bool IsHalfFull => end >= _sizeBytes / 2;
+    /// <summary>Negative while the segment is less than half full.</summary>
+    public long BytesBeyondHalf => end - (_sizeBytes / 2);
 
     public bool HasRoom(int length) => end + length <= _sizeBytes;
 

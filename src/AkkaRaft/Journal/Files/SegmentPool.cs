@@ -15,10 +15,17 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     private const int FillAtATime = 256 * 1024;
     private const string Ending = ".spare";
 
+    /// <summary>How many times faster than the log a spare file is filled at least. It is then ready well before it is needed.</summary>
+    private const int FillSpeed = 4;
+
     private readonly Queue<string> _spares = [];
     private Task _filling = Task.CompletedTask;
+    private Task _recycling = Task.CompletedTask;
     private long _made;
-    private bool _isDisposed;
+    private volatile bool _isFillingEnded;
+
+    /// <summary>How much of the spare file should be filled by now.</summary>
+    private long _dueBytes;
 
     /// <summary>Deletes the spare files of an earlier process, which may have left them half written.</summary>
     public void Clear()
@@ -29,19 +36,20 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         }
     }
 
-    /// <summary>Creates or replaces a segment atomically and durably, with at least <c>room</c> bytes free.</summary>
-    public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames, int room)
+    /// <summary>Creates or replaces a segment atomically and durably, with its first frames.</summary>
+    public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames)
     {
         EndFilling();
+        EndRecycling();
         var spare = _spares.Count > 0 ? _spares.Dequeue() : NextPath();
-        var needed = header.Length + frames.Length + (long)room;
+        var needed = header.Length + (long)frames.Length;
         var affordable = Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2));
         var length = Math.Max(needed, affordable);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
         using (var stream = PrivateFiles.OpenOrCreate(spare, FileShare.Read))
         {
             var file = stream.SafeFileHandle;
-            Fill(stream, length);
+            Extend(stream, length);
             RandomAccess.Write(file, (header with { FileLength = length }).ToBytes(), 0);
             RandomAccess.Write(file, frames, header.Length);
             DiskSync.SyncFile(stream);
@@ -54,8 +62,10 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     }
 
     /// <summary>Starts to fill a spare file in the background, unless there is one or the disk is nearly full.</summary>
-    public void Prepare()
+    /// <param name="loggedBytes">How much the log has grown since the first call for its current segment.</param>
+    public void Prepare(long loggedBytes)
     {
+        Volatile.Write(ref _dueBytes, FillSpeed * loggedBytes);
         if (_spares.Count > 0 || segmentSize > FreeBytes / 2)
         {
             return;
@@ -63,15 +73,23 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 
         var path = NextPath();
         _spares.Enqueue(path);
+        _isFillingEnded = false;
         _filling = Task.Run(() => FillSpare(path));
     }
 
     /// <summary>
-    /// Renames old segments for reuse, and syncs the folder. Without the sync, a crash could restore the old name of a file that has since
-    /// been overwritten, and the log would look damaged.
+    /// Renames old segments for reuse, and syncs the folder in the background. <see cref="Make"/> waits for that. Otherwise a crash could
+    /// restore the old name of a file that has since been overwritten, and the log would look damaged.
     /// </summary>
     public void Recycle(IReadOnlyList<string> paths)
     {
+        if (paths.Count == 0)
+        {
+            return;
+        }
+
+        // The older segments must be gone first, so that a crash leaves no gap.
+        EndRecycling();
         foreach (var path in paths)
         {
             if (_spares.Count < MaxSpares && new FileInfo(path).Length == segmentSize)
@@ -88,16 +106,15 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
             CrashPoint.Reached(CrashPoint.AfterRename);
         }
 
-        if (paths.Count > 0)
-        {
-            DiskSync.SyncDirectory(folder);
-        }
+        _recycling = Task.Run(() => DiskSync.SyncDirectory(folder));
     }
 
     public void Dispose()
     {
-        Volatile.Write(ref _isDisposed, true);
         EndFilling();
+
+        // A failure does not matter now. The next start deletes the spare files, and syncs the folder.
+        _recycling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
     }
 
     /// <summary>
@@ -112,15 +129,28 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         return Path.Combine(folder, $"{_made}{Ending}");
     }
 
-    /// <summary>Waits for preallocation to end. After a failure, <see cref="Make"/> writes the file again, and may fail too.</summary>
-    private void EndFilling() => _filling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+    /// <summary>Stops the preallocation. <see cref="Make"/> writes the rest. After a failure, it writes all, and may fail too.</summary>
+    private void EndFilling()
+    {
+        _isFillingEnded = true;
+        _filling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+    }
 
+    /// <exception cref="IOException">The folder could not be synced, so no spare file may be used.</exception>
+    private void EndRecycling() => _recycling.GetAwaiter().GetResult();
+
+    /// <summary>Syncs in small steps, so that appends do not wait long. With slow syncs, the steps grow to keep up with the log.</summary>
     private void FillSpare(string path)
     {
         try
         {
             using var file = PrivateFiles.OpenOrCreate(path, FileShare.Read);
-            Fill(file, segmentSize);
+            for (long length = 0; length < segmentSize && !_isFillingEnded;)
+            {
+                length = Math.Min(Math.Max(length + FillAtATime, Volatile.Read(ref _dueBytes)), segmentSize);
+                Extend(file, length);
+                DiskSync.SyncFile(file);
+            }
         }
         catch (IOException)
         {
@@ -130,14 +160,13 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         }
     }
 
-    /// <summary>Extends a file with zeros. It syncs in small steps, so that concurrent appends do not wait long.</summary>
-    private void Fill(FileStream file, long length)
+    /// <summary>Extends a file with zeros.</summary>
+    private static void Extend(FileStream file, long length)
     {
         var zeros = new byte[FillAtATime];
-        for (var at = file.Length; at < length && !Volatile.Read(ref _isDisposed); at += FillAtATime)
+        for (var at = file.Length; at < length; at += FillAtATime)
         {
             RandomAccess.Write(file.SafeFileHandle, zeros.AsSpan(0, (int)Math.Min(length - at, FillAtATime)), at);
-            DiskSync.SyncFile(file);
         }
     }
 }

@@ -112,7 +112,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         if (_segments.Count == 0)
         {
             LogFolder.CheckEnd(folder, EndMark.Read(LogFolder.EndMarkPath(folder)), lastRecord: 0);
-            Begin(segment: 1, room: 0);
+            Begin(segment: 1, first: null);
 
             // A killed process may have created these folders without syncing them.
             DiskSync.SyncDirectoryAndParent(DiskSync.ParentOf(folder));
@@ -122,38 +122,51 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         var last = LogFolder.ScanTail(folder, persistenceId);
         LastRecord = last.LastRecord;
         DeletedUpTo = last.DeletedUpTo;
-        pool.Make(last.Header, last.Path, last.FrameBytes, room: 0);
+        pool.Make(last.Header, last.Path, last.FrameBytes);
         _segment = new Segment(last.Path, last.Header, last.End);
         RemoveSegments();
     }
 
-    private void Begin(long segment, int room)
+    /// <summary>Creates a segment. Its first frame, if any, shares its syncs.</summary>
+    private void Begin(long segment, Frame? first)
     {
         var salt = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         var header = new SegmentHeader(salt, segment, LastRecord, DeletedUpTo, persistenceId);
         var path = LogFolder.SegmentPath(folder, segment);
-        pool.Make(header, path, [], room);
+        var frames = first is { } frame ? BytesOf(frame, salt) : [];
+        pool.Make(header, path, frames);
         _segments.Add(new SegmentFile(path, LastRecord));
-        _segment?.Dispose();
-        _segment = new Segment(path, header, header.Length);
+        using var former = _segment;
+        _segment = new Segment(path, header, header.Length + frames.Length);
+
+        // The folder may have been replaced meanwhile.
+        former?.RequireInPlace();
     }
 
     private void Write(Frame frame)
     {
-        var bytes = _buffer.GetSpan(frame.Length)[..frame.Length];
-        if (!_segment.HasRoom(bytes.Length))
+        if (_segment.HasRoom(frame.Length))
+        {
+            _segment.Append(BytesOf(frame, _segment.Header.Salt));
+        }
+        else
         {
             // The next segment would pass its own check, even in another folder of the same name.
             _segment.RequireInPlace();
-            Begin(_segment.Header.Segment + 1, room: bytes.Length);
+            Begin(_segment.Header.Segment + 1, frame);
         }
 
-        frame.Write(bytes, _segment.Header.Salt);
-        _segment.Append(bytes);
-        if (_segment.IsHalfFull)
+        if (_segment.BytesBeyondHalf >= 0)
         {
-            pool.Prepare();
+            pool.Prepare(_segment.BytesBeyondHalf);
         }
+    }
+
+    private ReadOnlySpan<byte> BytesOf(Frame frame, ulong salt)
+    {
+        var bytes = _buffer.GetSpan(frame.Length)[..frame.Length];
+        frame.Write(bytes, salt);
+        return bytes;
     }
 
     /// <summary>Removes the segments that hold only deleted records. It starts with the oldest, so that a crash leaves no gap.</summary>

@@ -1,7 +1,9 @@
 namespace AkkaRaft.Server;
 
 /// <summary>Decides when which trimmed records are deleted. A deletion blocks writes, so it works in small batches with pauses.</summary>
-internal sealed class JournalTrim(JournalExtent extent)
+/// <param name="extent">The journal's records.</param>
+/// <param name="isOneStep">Whether a deletion takes one sync whatever its size, as in the file journal.</param>
+internal sealed class JournalTrim(JournalExtent extent, bool isOneStep = false)
 {
     /// <summary>The time after which a failed deletion is repeated. On a full disk, the next trim would never come.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -56,7 +58,9 @@ internal sealed class JournalTrim(JournalExtent extent)
 
     private DeletionDue? Next(TimeSpan delay)
     {
-        var next = extent.TakeStep(extent.TrimmedUpTo, RecordsPerDeletion, BytesPerDeletion);
+        var next = isOneStep
+            ? extent.TakeStep(extent.TrimmedUpTo, int.MaxValue, long.MaxValue)
+            : extent.TakeStep(extent.TrimmedUpTo, RecordsPerDeletion, BytesPerDeletion);
         _current = next is { } upTo ? new DeletionDue(upTo, delay) : null;
         return _current;
     }

@@ -3,6 +3,7 @@ using Akka.Persistence;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server;
@@ -32,7 +33,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     /// <summary>How long the journal has confirmed nothing while writes were pending.</summary>
     public TimeSpan Waited => PendingWrites > 0 && _progressAt is { } since ? server.Now - since : TimeSpan.Zero;
 
-    private JournalTrim Trim => field ??= new JournalTrim(Extent);
+    private JournalTrim Trim => field ??= new JournalTrim(Extent, isOneStep: settings.JournalPluginId == FileJournalSettings.Plugin);
 
     /// <summary>
     /// Reports a problem if the journal caused the restart. The problem lasts until a write succeeds. A replay proves little: a journal
