@@ -27,6 +27,8 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
 
     public SnapshotDownloads Downloads { get; } = new();
 
+    public CommandProgress Progress { get; } = new(Raft.TimeProvider);
+
     public SeenDeletions Deletions { get; private init; } = new();
 
     public string Namespace { get; private init; } = "";
@@ -75,8 +77,17 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     {
         command.Namespace = Namespace;
         command.ImportId = ImportId;
-        var committed = await RetryOnOverloadAsync(() => Raft.ProposeAsync<Proto.Reply>(command)).ConfigureAwait(false);
-        return Checked(committed.Result);
+        Progress.OnSent();
+        try
+        {
+            var committed = await RetryOnOverloadAsync(() => Raft.ProposeAsync<Proto.Reply>(command)).ConfigureAwait(false);
+            Progress.OnCommitted();
+            return Checked(committed.Result);
+        }
+        finally
+        {
+            Progress.OnEnded();
+        }
     }
 
     /// <summary>Runs a linearizable query.</summary>

@@ -12,6 +12,9 @@ internal sealed class StoreProcesses : IAsyncDisposable
 {
     public static readonly int[] Nodes = [0, 1, 2];
 
+    /// <summary>The heap that .NET takes in a container of 540 MiB.</summary>
+    private static readonly Dictionary<string, string?> SmallHeap = new() { ["DOTNET_GCHeapHardLimit"] = $"{(540L << 20) * 3 / 4:x}" };
+
     private readonly TestHosts _local = new();
     private readonly TestAuthority _authority = new("store");
     private readonly TestTls _tls;
@@ -26,6 +29,10 @@ internal sealed class StoreProcesses : IAsyncDisposable
     public ActorSystem System => _local[0].System;
 
     public RaftClient Client => RaftPersistence.Get(System).Client;
+
+    public bool HasSmallHeaps { get; init; }
+
+    public IEnumerable<int> ProcessIds => _servers.OfType<RunningProgram>().Select(server => server.Id);
 
     public string PathOf(string name) => _local.PathOf(name);
 
@@ -52,7 +59,8 @@ internal sealed class StoreProcesses : IAsyncDisposable
         var members = string.Join(',', Nodes.Select(member => $"{IdOf(member)}=127.0.0.1:{_local.PortOf(member)}"));
         var options = new StoreHostOptions(IdOf(node), members, PathOf(IdOf(node)), _tls.Folder);
         var json = JsonSerializer.Serialize(adjust?.Invoke(options) ?? options);
-        _servers[node] = new RunningProgram(PathOf("content"), ["dotnet", typeof(StoreHostOptions).Assembly.Location, json]);
+        string[] command = ["dotnet", typeof(StoreHostOptions).Assembly.Location, json];
+        _servers[node] = new RunningProgram(PathOf("content"), command, HasSmallHeaps ? SmallHeap : null);
     }
 
     /// <summary>Ends servers as <c>kill -9</c> does.</summary>
