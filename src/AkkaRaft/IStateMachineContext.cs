@@ -33,7 +33,7 @@ public interface IStateMachineContext
     /// Up to 64 KiB when serialized. Like a command, its type must be listed with <c>[JsonDerivedType]</c> or have an Akka serializer.
     /// </param>
     /// <exception cref="System.Runtime.Serialization.SerializationException">The event cannot be serialized, or is too large.</exception>
-    /// <exception cref="InvalidOperationException">No command is being applied.</exception>
+    /// <exception cref="InvalidOperationException">No command is being applied, or it has added 16 MiB of events and timers.</exception>
     void Publish(object @event);
 
     /// <summary>Returns the rows of a table. This costs next to nothing, so call it in each command and query.</summary>
@@ -48,7 +48,10 @@ public interface IStateMachineContext
 /// Named timers, like Akka's <c>ITimerScheduler</c> but replicated. A timer that is due becomes a command at one log index on all servers:
 /// exactly once, and never before its time by <see cref="IStateMachineContext.Now"/>. Starting a timer replaces one of the same name.
 /// </summary>
-/// <remarks>All methods except <see cref="IsTimerActive"/> throw <see cref="InvalidOperationException"/> outside of a command.</remarks>
+/// <remarks>
+/// All methods except <see cref="IsTimerActive"/> throw <see cref="InvalidOperationException"/> outside of a command. A timer's name can
+/// have 4 KiB, and its serialized command 4 MiB. One command can add 16 MiB of timers and events.
+/// </remarks>
 public interface IStateMachineTimers
 {
     /// <summary>Applies a command once.</summary>

@@ -20,6 +20,9 @@ internal static class ClusterFormat
     /// <summary>From this format on, an event, a timer or a row that would come back changed fails its command.</summary>
     public const int ExactValues = 5;
 
+    /// <summary>From this format on, a timer has a limit, and so have all timers and events of one command.</summary>
+    public const int CommandLimits = 5;
+
     /// <summary>From this format on, the placement of a restored region says where its backup comes from.</summary>
     public const int Origins = 5;
 

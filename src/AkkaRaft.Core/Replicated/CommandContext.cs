@@ -28,6 +28,9 @@ internal sealed class CommandContext
     /// <summary>A hash of the timers and events; 0 if there are neither.</summary>
     public ulong Digest => Timers.Digest + Events.Digest;
 
+    /// <summary>The size of the events and timers that the current command has asked for, as its shell counts it.</summary>
+    public long RequestedBytes { get; set; }
+
     internal TimerTable Timers { get; }
 
     /// <summary>The timer that a <see cref="FireTimer"/> entry fires, or null.</summary>
@@ -108,6 +111,7 @@ internal sealed class CommandContext
         _firing = null;
         _timerChanges.Clear();
         _published.Clear();
+        RequestedBytes = 0;
     }
 
     /// <summary>Carries out what the user's code has asked for.</summary>

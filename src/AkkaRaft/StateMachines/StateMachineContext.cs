@@ -1,4 +1,6 @@
 using System.Runtime.Serialization;
+using System.Text;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Tables;
@@ -9,11 +11,22 @@ namespace AkkaRaft.StateMachines;
 internal sealed class StateMachineContext(StateMachineFactory stateMachines, ReplicatedState<Answer> state, TableState tables)
     : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
-    /// <summary>
-    /// The largest serialized event. An event must fit into Akka's default frame. This is not a setting, because all servers must fail the
-    /// same commands.
-    /// </summary>
+    // These limits are not settings, because all servers must fail the same commands.
+
+    /// <summary>The largest serialized event. An event must fit into Akka's default frame.</summary>
     private const int MaxEventBytes = 64 * 1024;
+
+    /// <summary>In a region, this includes the entity's id.</summary>
+    private const int MaxTimerNameBytes = 4 * 1024;
+
+    /// <summary>A timer may carry the largest command that the guide lets a client send.</summary>
+    private const int MaxTimerCommandBytes = 4 << 20;
+
+    /// <summary>What one command may add as events and timers. Subscribers would miss more with the default retention.</summary>
+    private const int MaxRequestedBytes = 16 << 20;
+
+    /// <summary>What each event and timer counts in addition to its bytes. It limits their number.</summary>
+    private const int OverheadBytes = 64;
 
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(1);
 
@@ -27,6 +40,9 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
     public TableState Tables => tables;
 
     public bool IsEarly => tables.IsEarly();
+
+    /// <summary>An entry of an earlier format may have been acknowledged without these limits, so its replay must succeed too.</summary>
+    private bool HasLimits => state.Configuration.Format >= ClusterFormat.CommandLimits;
 
     public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
         where TKey : notnull
@@ -48,6 +64,7 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
                 + " Publish an id instead.");
         }
 
+        Count(payload.Data.Length);
         state.Context.Publish(payload);
     }
 
@@ -84,6 +101,40 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
             throw new ArgumentException("A timer's name must be valid Unicode.", nameof(name));
         }
 
-        state.Context.StartTimer(name, stateMachines.EncodeOwn(command, IsEarly), delay, period);
+        var nameBytes = Encoding.UTF8.GetByteCount(name);
+        if (HasLimits && nameBytes > MaxTimerNameBytes)
+        {
+            throw new ArgumentException(
+                $"A timer's name has {nameBytes} bytes, and the limit is {MaxTimerNameBytes}. Use an id or a hash.", nameof(name));
+        }
+
+        var payload = stateMachines.EncodeOwn(command, IsEarly);
+        if (HasLimits && payload.Data.Length > MaxTimerCommandBytes)
+        {
+            throw new SerializationException(
+                $"A timer's command has {payload.Data.Length} bytes, and the limit is {MaxTimerCommandBytes}."
+                + " Keep the data in the state, and pass its id.");
+        }
+
+        Count(nameBytes + payload.Data.Length);
+        state.Context.StartTimer(name, payload, delay, period);
+    }
+
+    /// <summary>Counts an event or a timer toward its command's limit. A migration has none, because it visits the whole state.</summary>
+    private void Count(int bytes)
+    {
+        if (!HasLimits || !tables.IsInCommand)
+        {
+            return;
+        }
+
+        var requested = state.Context.RequestedBytes + bytes + OverheadBytes;
+        if (requested > MaxRequestedBytes)
+        {
+            throw new InvalidOperationException(
+                $"A command may add {MaxRequestedBytes >> 20} MiB of events and timers. Do a part, and start a timer for the rest.");
+        }
+
+        state.Context.RequestedBytes = requested;
     }
 }
