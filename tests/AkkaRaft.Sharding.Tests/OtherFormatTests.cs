@@ -62,4 +62,26 @@ public sealed class OtherFormatTests
 
         Assert.Contains($"in format {format},", refusal.Message);
     }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public void The_manifest_of_a_backup_has_a_size_limit()
+    {
+        const int limit = 16 << 20;
+        using var folder = new TemporaryFolder();
+
+        RegionBackupFile.Open(BackupWith(limit)).Dispose();
+
+        var refusal = Assert.Throws<InvalidDataException>(() => RegionBackupFile.Open(BackupWith(limit + 1)));
+        Assert.Contains("which is the limit", refusal.Message);
+
+        string BackupWith(int manifestBytes)
+        {
+            var path = Path.Combine(folder.Path, $"{manifestBytes}.backup");
+            using var zip = ZipFile.Open(path, ZipArchiveMode.Create);
+            using var manifest = new StreamWriter(zip.CreateEntry(RegionBackupFile.ManifestName).Open());
+            manifest.Write("""{"Format":2,"Regions":[]}""".PadRight(manifestBytes));
+            return path;
+        }
+    }
 }

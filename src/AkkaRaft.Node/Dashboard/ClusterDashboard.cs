@@ -3,6 +3,7 @@ using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace AkkaRaft.Node.Dashboard;
 
@@ -10,6 +11,9 @@ namespace AkkaRaft.Node.Dashboard;
 internal sealed class ClusterDashboard : IAsyncDisposable
 {
     public const int UsualPort = 4050;
+
+    /// <summary>An action's body has at most a key and a value that somebody has typed or pasted. Kestrel refuses more with 413.</summary>
+    private const int MaxBodyBytes = 2 << 20;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -148,6 +152,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private async Task ExecuteAsync(HttpContext context)
     {
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxBodyBytes;
         using var body = new StreamReader(context.Request.Body, leaveOpen: true);
         try
         {

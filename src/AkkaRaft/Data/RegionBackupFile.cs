@@ -16,6 +16,9 @@ internal sealed class RegionBackupFile : IDisposable
 
     private const int Format = 2;
 
+    /// <summary>A region with the most groups needs about half a megabyte.</summary>
+    private const int MaxManifestBytes = 16 << 20;
+
     private static readonly JsonSerializerOptions Strict =
         new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
@@ -136,6 +139,11 @@ internal sealed class RegionBackupFile : IDisposable
 
     private T ReadManifest<T>()
     {
+        if (_zip.GetEntry(ManifestName)?.Length > MaxManifestBytes)
+        {
+            throw new InvalidDataException($"its {ManifestName} has more than {MaxManifestBytes} bytes, which is the limit");
+        }
+
         try
         {
             using var entry = OpenEntry(ManifestName);

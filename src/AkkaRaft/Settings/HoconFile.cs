@@ -13,6 +13,9 @@ internal class HoconFile
     private const string MembersKey = "akka-raft.members";
     private const int MaxFiles = 100;
 
+    /// <summary>The limit for a file together with its includes. The defaults of AkkaRaft, with all comments, need a tenth of it.</summary>
+    private const int MaxBytes = 256 * 1024;
+
     private readonly Dictionary<string, HoconShape.PlacedPath> _places = new(StringComparer.Ordinal);
     private readonly List<Substitution> _substitutions = [];
 
@@ -22,6 +25,7 @@ internal class HoconFile
     private readonly string _overrideName;
     private readonly Func<string, string, string> _locate;
     private int _files;
+    private int _bytes;
 
     /// <param name="file">The path of the file.</param>
     /// <param name="overrides">Settings of the form <c>key=value</c>.</param>
@@ -177,16 +181,32 @@ internal class HoconFile
             ? $"{key} = {Quote(value)}"
             : setting;
 
-    private static string Read(string path, string prefix)
+    private string Read(string path, string prefix)
     {
         if (Directory.Exists(path))
         {
             throw new RaftConfigurationException($"{prefix}{path} is a folder, not a HOCON file");
         }
 
+        var bytes = BytesOf(path, prefix);
+        _bytes += bytes.Length;
+        if (_bytes > MaxBytes)
+        {
+            throw new RaftConfigurationException(
+                $"{prefix}with {path}, the files have more than {MaxBytes} bytes together, which is the limit. Include each file once");
+        }
+
+        var text = InputFile.TextOf(bytes);
+        return text.Contains('\0')
+            ? throw new RaftConfigurationException($"{prefix}{path} is a binary file, not a HOCON file")
+            : text.ReplaceLineEndings("\n");
+    }
+
+    private static byte[] BytesOf(string path, string prefix)
+    {
         try
         {
-            return File.ReadAllText(path).ReplaceLineEndings("\n");
+            return InputFile.Read(path, MaxBytes);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -8,12 +8,15 @@ internal sealed partial class HoconShape
     /// <summary>Keeps this parser and Akka's from overflowing the stack.</summary>
     private const int MaxDepth = 32;
 
+    /// <summary>Each key is kept with its whole path, so a long one would be repeated for each key below it.</summary>
+    private const int MaxPathLength = 512;
+
     private const string PathAdvice = "A backslash begins an escape. In a path, write / instead, and use quotes: \"C:/data\"";
 
     private readonly string _file;
     private readonly string _text;
     private readonly string _overrideName;
-    private readonly IReadOnlyList<Match> _tokens;
+    private readonly IReadOnlyList<Lexeme> _tokens;
     private int _at;
 
     /// <summary>The key of the outermost list that is being read. Its elements have no keys of their own.</summary>
@@ -24,7 +27,7 @@ internal sealed partial class HoconShape
         _overrideName = overrideName;
         _file = file;
         _text = text;
-        _tokens = [.. Token().Matches(text).Where(token => !token.Groups["blank"].Success)];
+        _tokens = [.. TokensOf(text)];
         ReadFields("", depth: 0);
         Expect(Kind is "end", "a key");
     }
@@ -35,17 +38,22 @@ internal sealed partial class HoconShape
 
     public List<Include> Includes { get; } = [];
 
-    /// <summary>The next token's regex group name, or the token itself if it is punctuation.</summary>
-    private string Kind
-    {
-        get
-        {
-            var group = _tokens[_at].Groups.Values.Last(each => each.Success).Name;
-            return group == "mark" ? _tokens[_at].Value : group;
-        }
-    }
+    private string Kind => _tokens[_at].Kind;
 
     private string Here => PlaceOf(_tokens[_at].Index);
+
+    /// <summary>Splits a text. It keeps no match, because each takes about a kilobyte.</summary>
+    private static IEnumerable<Lexeme> TokensOf(string text)
+    {
+        for (var match = Token().Match(text); match.Success; match = match.NextMatch())
+        {
+            var group = match.Groups.Values.Last(each => each.Success).Name;
+            if (group != "blank")
+            {
+                yield return new Lexeme(group == "mark" ? match.Value : group, match.Value, match.Index);
+            }
+        }
+    }
 
     private void ReadFields(string path, int depth)
     {
@@ -53,7 +61,7 @@ internal sealed partial class HoconShape
         {
             var place = Here;
             var start = _tokens[_at].Index;
-            if (_tokens[_at].Value == "include" && _tokens[_at + 1].Groups["quoted"].Success && path.Length == 0)
+            if (_tokens[_at].Value == "include" && _tokens[_at + 1].Kind is "quoted" && path.Length == 0)
             {
                 _at++;
                 Includes.Add(new Include(start..EndOf(_tokens[_at]), place, ReadQuoted(isPath: true)));
@@ -62,6 +70,11 @@ internal sealed partial class HoconShape
             }
 
             var key = (path.Length > 0 ? path + "." : "") + ReadKey();
+            if (key.Length > MaxPathLength)
+            {
+                throw new RaftConfigurationException($"{place}: a key with its sections may have {MaxPathLength} characters");
+            }
+
             Keys.Add(new PlacedPath(key, place, _file, start));
             Expect(Kind is "assign" or "{", $"'=' or '{{' after the key {key}");
             if (Kind is "assign")
@@ -143,8 +156,9 @@ internal sealed partial class HoconShape
         Expect(Kind is "word" or "quoted" or "path", $"a value for {key}");
         for (; Kind is "word" or "quoted" or "path"; _at++)
         {
-            if (_tokens[_at].Groups["path"] is { Success: true, Value: var path })
+            if (Kind is "path")
             {
+                var path = _tokens[_at].Value["${".Length..^"}".Length];
                 RefuseOptional(path, _list ?? key);
                 Substitutions.Add(new Substitution((_list ?? key).Replace("\"", ""), path, Here, IsInList: _list is not null));
             }
@@ -227,7 +241,7 @@ internal sealed partial class HoconShape
         return new RaftConfigurationException($"{Here}: {expected} is expected, not {found}{advice}");
     }
 
-    private static int EndOf(Match token) => token.Index + token.Length;
+    private static int EndOf(Lexeme token) => token.Index + token.Value.Length;
 
     private string PlaceOf(int index)
     {
@@ -264,4 +278,7 @@ internal sealed partial class HoconShape
 
     /// <summary>An include statement: its characters in the text, its place for error messages, and the file that it names.</summary>
     public sealed record Include(Range Statement, string Place, string Name);
+
+    /// <summary>A token. Its kind is the name of its regex group, or the token itself if it is punctuation.</summary>
+    private readonly record struct Lexeme(string Kind, string Value, int Index);
 }

@@ -3,6 +3,8 @@ namespace AkkaRaft.Settings;
 /// <summary>Refuses the substitutions that Akka's parser would ignore, or would follow without a limit.</summary>
 internal static class SubstitutionChecks
 {
+    /// <summary>These checks compare each substitution with all others.</summary>
+    private const int MaxSubstitutions = 1000;
     private const int MaxChain = 32;
     private const int MaxFollowed = 1000;
 
@@ -10,6 +12,12 @@ internal static class SubstitutionChecks
     /// <param name="keys">Their keys without quotes, and where each is set.</param>
     public static void Check(IReadOnlyList<Substitution> all, IReadOnlyDictionary<string, HoconShape.PlacedPath> keys)
     {
+        if (all.Count > MaxSubstitutions)
+        {
+            throw new RaftConfigurationException(
+                $"{all[MaxSubstitutions].Place}: there are more than {MaxSubstitutions} substitutions. Write the values instead");
+        }
+
         foreach (var substitution in all)
         {
             RequireEnd(substitution, all);

@@ -115,6 +115,21 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         Assert.Equal(expected, answer.StatusCode);
     }
 
+    [TheoryWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
+    [InlineData(2 << 20, HttpStatusCode.Conflict)]
+    [InlineData((2 << 20) + 1, HttpStatusCode.RequestEntityTooLarge)]
+    public async Task The_body_of_an_action_has_a_limit(int bytes, HttpStatusCode expected)
+    {
+        await AwaitLeaderAsync(3);
+        using var http = new HttpClient { DefaultRequestHeaders = { ExpectContinue = true } };
+        using var body = new ByteArrayContent(new byte[bytes]);
+
+        using var answer = await http.PostAsync($"{dashboard.Address}/nodes/node1/start", body);
+
+        Assert.Equal(expected, answer.StatusCode);
+    }
+
     [Fact]
     [Trait("Lane", "nightly-dashboard")]
     public async Task A_port_in_use_is_reported_in_one_line_and_no_node_is_started()

@@ -48,6 +48,20 @@ public sealed class TlsFilesTests : IDisposable
         Assert.Single(refusal.Message.Split('\n'));
     }
 
+    [Fact]
+    [Trait("Lane", "ci")]
+    public void A_file_has_a_size_limit()
+    {
+        var files = new TlsFiles(Named("ca", "ca.pem"), Named("cert", "node1.pem"), Named("key", "node1.key"), ValidateHostName: false);
+        var path = _tls.FileOf("ca.pem");
+        File.AppendAllText(path, new string('\n', TlsReader.MaxFileBytes - (int)new FileInfo(path).Length));
+        Assert.Single(new TlsReader(files).Authorities(Named("ca", "ca.pem")));
+
+        File.AppendAllText(path, "\n");
+
+        Assert.Contains("more than 16777216 bytes", Assert.Throws<TlsFileException>(() => TlsIdentity.Load(files)).Message);
+    }
+
     [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_node_whose_own_peers_would_refuse_it_does_not_start()
     {

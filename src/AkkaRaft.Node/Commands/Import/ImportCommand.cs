@@ -6,6 +6,8 @@ using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Commands.Import;
 
@@ -109,6 +111,8 @@ internal sealed class ImportCommand
             _ => throw new NodeException($"{UserOption} needs NAME:PASSWORD.", ExitCodes.WrongUse),
         };
 
+    private static string PemOf(string path) => InputFile.TextOf(InputFile.Read(path, TlsReader.MaxFileBytes));
+
     private SslClientAuthenticationOptions TlsOf(ClientCall call)
     {
         var tls = new SslClientAuthenticationOptions();
@@ -121,13 +125,13 @@ internal sealed class ImportCommand
                     TrustMode = X509ChainTrustMode.CustomRootTrust,
                     RevocationMode = X509RevocationMode.NoCheck,
                 };
-                tls.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(ca);
+                tls.CertificateChainPolicy.CustomTrustStore.ImportFromPem(PemOf(ca));
             }
 
             if (call.Get(_certificate) is { } certificate)
             {
                 // Convert to PKCS #12, because Windows cannot use a PEM-loaded key for TLS.
-                using var pem = X509Certificate2.CreateFromPemFile(certificate, call.Get(_key));
+                using var pem = X509Certificate2.CreateFromPem(PemOf(certificate), PemOf(call.Get(_key) ?? certificate));
                 tls.ClientCertificates = [X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), password: null)];
             }
 

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Transport;
 
@@ -12,6 +13,9 @@ namespace AkkaRaft.Transport;
 /// </summary>
 internal sealed class TlsReader(TlsFiles files)
 {
+    /// <summary>Enough for the CRL of a large CA. A bundle of all public CAs has a quarter of a megabyte.</summary>
+    public const int MaxFileBytes = 16 << 20;
+
     private readonly Dictionary<TlsFile, Content> _contents = files.All.Distinct().ToDictionary(file => file, Read);
 
     /// <summary>Changes whenever a file does. File times would miss a link that is pointed to an older file.</summary>
@@ -69,7 +73,7 @@ internal sealed class TlsReader(TlsFiles files)
     {
         try
         {
-            return new Content(File.ReadAllBytes(file.Path), Problem: null);
+            return new Content(InputFile.Read(file.Path, MaxFileBytes), Problem: null);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
         {
@@ -104,12 +108,7 @@ internal sealed class TlsReader(TlsFiles files)
     private byte[] BytesOf(TlsFile file, string expected) =>
         _contents[file].Problem is { } problem ? throw new TlsFileException(file, problem, expected) : _contents[file].Bytes;
 
-    private string TextOf(TlsFile file, string expected)
-    {
-        // A reader detects the byte order mark that editors on Windows write.
-        using var reader = new StreamReader(new MemoryStream(BytesOf(file, expected)), Encoding.UTF8);
-        return reader.ReadToEnd();
-    }
+    private string TextOf(TlsFile file, string expected) => InputFile.TextOf(BytesOf(file, expected));
 
     /// <summary>Returns the PEM blocks with a label. .NET skips a broken block, so half a file would pass for a shorter list.</summary>
     private List<byte[]> Blocks(TlsFile file, string label, string expected)
