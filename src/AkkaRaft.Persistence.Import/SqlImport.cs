@@ -17,7 +17,9 @@ public sealed class SqlImport
     private readonly StoreClient _store;
     private readonly CancellationToken _cancellation;
     private readonly Dictionary<string, long> _highest = [];
-    private readonly HashSet<string> _idsWithSnapshots = [];
+
+    /// <summary>The size of each id's largest snapshot.</summary>
+    private readonly Dictionary<string, int> _snapshotBytes = [];
     private Proto.ImportedRows _batch = new();
     private long _batchBytes;
 
@@ -128,7 +130,7 @@ public sealed class SqlImport
             progress.CountOne();
         }
 
-        foreach (var deleted in await _sql.DeletedNumbersAsync(_cancellation).ConfigureAwait(false))
+        await foreach (var deleted in _sql.DeletedNumbersAsync(_cancellation).ConfigureAwait(false))
         {
             Require(StoreLimits.WhyInvalidId(deleted.PersistenceId), "the highest number", deleted.PersistenceId);
             if (LosesSnapshots)
@@ -150,7 +152,7 @@ public sealed class SqlImport
         await foreach (var (id, snapshot) in _sql.SnapshotsAsync(_cancellation).ConfigureAwait(false))
         {
             Require(SnapshotTransfer.WhyInvalid(id, snapshot), $"the snapshot {snapshot.SequenceNr}", id);
-            _idsWithSnapshots.Add(id);
+            _snapshotBytes[id] = Math.Max(_snapshotBytes.GetValueOrDefault(id), snapshot.Payload.Data.Length);
             digest.AddSnapshot(id, snapshot);
             progress.CountOne();
         }
@@ -188,7 +190,8 @@ public sealed class SqlImport
         }
 
         await SendBatchAsync().ConfigureAwait(false);
-        await Parallel.ForEachAsync(_sql.SnapshotsAsync(_cancellation), InParallel, async (row, cancellation) =>
+        var snapshots = _sql.SnapshotsAsync(_cancellation);
+        await ParallelBatches.ForEachAsync(snapshots, row => row.Snapshot.Payload.Data.Length, InParallel, async (row, cancellation) =>
         {
             await _store.SaveSnapshotAsync(row.Id, row.Snapshot, cancellation).ConfigureAwait(false);
             progress.CountOne();
@@ -230,7 +233,8 @@ public sealed class SqlImport
             progress.CountOne();
         }
 
-        await Parallel.ForEachAsync(_idsWithSnapshots, InParallel, async (id, cancellation) =>
+        var ids = _snapshotBytes.Keys.ToAsyncEnumerable();
+        await ParallelBatches.ForEachAsync(ids, id => _snapshotBytes[id], InParallel, async (id, cancellation) =>
         {
             var older = SnapshotTransfer.AllOf(id);
             while (await _store.LoadSnapshotAsync(older, cancellation).ConfigureAwait(false) is { } snapshot)

@@ -22,8 +22,10 @@ internal sealed record SqlExtent(long Events, long LastOrdering, long Snapshots)
 /// </summary>
 internal sealed class SqlTables
 {
-    /// <summary>A page of the largest events takes a few hundred megabytes.</summary>
-    private const int PageRows = 200;
+    private const int MaxPageRows = 200;
+
+    /// <summary>A page ends with the event that reaches this size.</summary>
+    private const int PageBytes = 4 << 20;
 
     private readonly Config _section;
     private readonly JournalConfig _journal;
@@ -92,20 +94,23 @@ internal sealed class SqlTables
     }
 
     /// <summary>Returns the numbers that the events no longer show: those of deleted rows, and those in the metadata table.</summary>
-    public async Task<List<Proto.EventKey>> DeletedNumbersAsync(CancellationToken cancellation)
+    public async IAsyncEnumerable<Proto.EventKey> DeletedNumbersAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         using var database = _events.GetConnection();
-        var numbers = await database.GetTable<JournalRow>()
+        var numbers = database.GetTable<JournalRow>()
             .Where(row => row.Deleted)
             .Select(row => KeyOf(row.PersistenceId, row.SequenceNumber))
-            .ToListAsync(cancellation).ConfigureAwait(false);
+            .AsAsyncEnumerable();
         if (_hasMetadata)
         {
             var metadata = database.GetTable<JournalMetaData>().Select(row => KeyOf(row.PersistenceId, row.SequenceNumber));
-            numbers.AddRange(await metadata.ToListAsync(cancellation).ConfigureAwait(false));
+            numbers = numbers.Concat(metadata.AsAsyncEnumerable());
         }
 
-        return numbers;
+        await foreach (var number in numbers.WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            yield return number;
+        }
     }
 
     /// <summary>Returns the events that are not deleted, in the order of their offsets.</summary>
@@ -113,13 +118,14 @@ internal sealed class SqlTables
     {
         using var database = _events.GetConnection();
         var after = long.MinValue;
+        var pageRows = MaxPageRows;
         while (true)
         {
-            var rows = await database.GetTable<JournalRow>()
+            var query = database.GetTable<JournalRow>()
                 .Where(row => row.Ordering > after && !row.Deleted)
                 .OrderBy(row => row.Ordering)
-                .Take(PageRows)
-                .ToListAsync(cancellation).ConfigureAwait(false);
+                .Take(pageRows);
+            var rows = await PageOfAsync(query, cancellation).ConfigureAwait(false);
             if (rows.Count == 0)
             {
                 yield break;
@@ -132,6 +138,9 @@ internal sealed class SqlTables
             }
 
             after = rows[^1].Ordering;
+
+            // A database server also sends the rows that a page leaves out.
+            pageRows = Math.Min(2 * rows.Count, MaxPageRows);
         }
     }
 
@@ -154,6 +163,23 @@ internal sealed class SqlTables
             var payload = PayloadOf(name, row.SerializerId, row.Manifest, row.Payload);
             yield return (row.PersistenceId, new WholeSnapshot(row.SequenceNumber, row.Created, payload));
         }
+    }
+
+    private static async Task<List<JournalRow>> PageOfAsync(IQueryable<JournalRow> query, CancellationToken cancellation)
+    {
+        List<JournalRow> rows = [];
+        long bytes = 0;
+        await foreach (var row in query.AsAsyncEnumerable().WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            rows.Add(row);
+            bytes += row.Message.Length;
+            if (bytes >= PageBytes)
+            {
+                break;
+            }
+        }
+
+        return rows;
     }
 
     private static Config SectionOf(Config config, string plugin)

@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
@@ -92,6 +94,31 @@ public sealed class ImportTests : IDisposable
         (await ImportAsync(cluster, Url)).AssertSucceeded();
         Assert.Equal(10, (await ClusterChecks.ReadAllAsync(cluster)).Count);
         (await ImportAsync(cluster, Url)).AssertRefused(1, "an import needs an empty one");
+    }
+
+    /// <summary>Regression: the small keys raised the number of keys in a page, and one page then held all large values.</summary>
+    [FactWith(SystemPackage.Etcd)]
+    public async Task Large_values_after_small_ones_are_imported_in_a_heap_that_is_smaller_than_they_are()
+    {
+        const int small = 700;
+        const int large = 100;
+        using var etcd = await StartEtcdAsync(_folder.Path, Url);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        await InParallelAsync(small, i => PutAsync($"a{i}", bytes: 10));
+        await InParallelAsync(large, i => PutAsync($"b{i}", bytes: 1_000_000));
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, TestCluster.NoElections);
+
+        string[] import = [CommandLineRun.Program, "import", "--from-etcd", Url, "--timeout", "50", "--contact", .. cluster.Contacts];
+        var run = await CommandLineRun.RunOtherAsync("env", [$"DOTNET_GCHeapHardLimit={96 << 20:x}", "dotnet", .. import]);
+
+        Assert.Contains($"Imported and verified {small + large} keys", run.AssertSucceeded());
+
+        async Task PutAsync(string key, int bytes)
+        {
+            var put = new { key = Encoding.UTF8.GetBytes(key), value = new byte[bytes] };
+            using var response = await http.PostAsJsonAsync($"{Url}/v3/kv/put", put);
+            response.EnsureSuccessStatusCode();
+        }
     }
 
     private static Task<CommandLineRun> ImportAsync(TestCluster cluster, string endpoints, params string[] options) =>

@@ -104,6 +104,38 @@ public sealed class SqlImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Large_events_and_snapshots_after_small_ones_are_copied_in_several_pages()
+    {
+        await FillAsync(more: async ann =>
+        {
+            await ann.PersistEachAsync([.. Enumerable.Range(0, 12).Select(_ => new byte[1_000_000])]);
+            for (var snapshots = 0; snapshots < 3; snapshots++)
+            {
+                await ann.PersistAsync("small");
+                await ann.SaveAsync(new byte[ParallelBatches.BatchBytes / 2]);
+            }
+        });
+
+        Assert.Equal(new ImportResult(PersistenceIds: 1, Events: 18, Snapshots: 3), await SqlImport.RunAsync(await StartStoreAsync()));
+    }
+
+    [Fact]
+    public async Task No_further_snapshot_is_read_while_a_full_batch_is_copied()
+    {
+        var read = 0;
+        var numbers = AsyncEnumerable.Range(1, 5).Select(number => read = number);
+        var readAtWork = new int[5];
+
+        await ParallelBatches.ForEachAsync(numbers, _ => ParallelBatches.BatchBytes / 2, new ParallelOptions(), (number, _) =>
+        {
+            readAtWork[number - 1] = read;
+            return ValueTask.CompletedTask;
+        });
+
+        Assert.Equal([2, 2, 4, 4, 5], readAtWork);
+    }
+
+    [Fact]
     public async Task Two_events_with_one_number_are_found_before_anything_is_written()
     {
         await FillAsync();

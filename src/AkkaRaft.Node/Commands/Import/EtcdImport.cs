@@ -18,7 +18,9 @@ internal sealed class EtcdImport(EtcdSource source, KeyValueClient target, WorkP
     /// </summary>
     private const long PageBytes = 4 << 20;
     private const long FirstPageKeys = 32;
-    private const long MaxPageKeys = 10_000;
+
+    /// <summary>etcd builds a whole page in its memory, even one that turns out too large for us.</summary>
+    private const long MaxPageKeys = 1000;
 
     private const int LeasesAtOnce = 64;
 
@@ -62,7 +64,13 @@ internal sealed class EtcdImport(EtcdSource source, KeyValueClient target, WorkP
         var range = new RangeRequest { Key = KeyRange.Zero, RangeEnd = KeyRange.Zero, Revision = revision, Limit = FirstPageKeys };
         while (true)
         {
-            var page = await source.RangeAsync(range);
+            if (await source.TryPageAsync(range) is not { } page)
+            {
+                // Large values follow small ones.
+                range.Limit = 1;
+                continue;
+            }
+
             foreach (var part in PartsOf(page.Kvs))
             {
                 interrupted.ThrowIfCancellationRequested();

@@ -12,6 +12,9 @@ namespace AkkaRaft.Node.Commands.Import;
 /// <summary>A client of the etcd that is imported. It only reads, so it can repeat any call on the next endpoint.</summary>
 internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenticationOptions tls, TimeSpan timeout) : IDisposable
 {
+    /// <summary>A larger response is refused by its length, before it is read.</summary>
+    private const int MaxResponseBytes = 16 << 20;
+
     private readonly GrpcChannel[] _channels = [.. endpoints.Select(endpoint => ChannelTo(endpoint, tls))];
     private Metadata _headers = [];
     private volatile int _current;
@@ -24,6 +27,20 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
     }
 
     public Task<RangeResponse> RangeAsync(RangeRequest range) => CallAsync<RangeRequest, RangeResponse>("KV", "Range", range);
+
+    /// <summary>Returns a page, or null if it is too large and could have fewer keys.</summary>
+    public async Task<RangeResponse?> TryPageAsync(RangeRequest range)
+    {
+        try
+        {
+            return await RangeAsync(range);
+        }
+        catch (NodeException failure)
+            when (range.Limit > 1 && failure.InnerException is RpcException { StatusCode: StatusCode.ResourceExhausted })
+        {
+            return null;
+        }
+    }
 
     public async Task<IEnumerable<long>> ListLeasesAsync() =>
         (await CallAsync<LeaseLeasesRequest, LeaseLeasesResponse>("Lease", "LeaseLeases", new())).Leases.Select(lease => lease.ID);
@@ -63,7 +80,7 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
         {
             HttpHandler = new SocketsHttpHandler { SslOptions = tls, UseProxy = false },
             DisposeHttpClient = true,
-            MaxReceiveMessageSize = null,
+            MaxReceiveMessageSize = MaxResponseBytes,
         });
 
     private static string Describe(Permission permission)
