@@ -55,6 +55,8 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         {
             await Assert.ThrowsAnyAsync<ArgumentException>(() => Cluster[1].ProposeAsync(id, new Deposit(1m)));
         }
+
+        await Cluster[1].ProposeAsync(new string('x', 1024), new Deposit(1m));
     }
 
     [Fact]

@@ -111,6 +111,18 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
         Assert.Equal("HTTP/1.1 400 Bad Request", await reader.ReadLineAsync().WaitAsync(CallTimeout));
         var large = _remote.Auth.AuthenticateAsync(new() { Name = "root", Password = new string('x', 20_000) });
         Assert.Contains("too large", (await Assert.ThrowsAsync<RpcException>(() => large.ResponseAsync)).Status.Detail);
+        var smaller = _remote.Auth.AuthenticateAsync(new() { Name = "root", Password = new string('x', 16_000) });
+        Assert.Contains("authentication failed", (await Assert.ThrowsAsync<RpcException>(() => smaller.ResponseAsync)).Status.Detail);
+    }
+
+    [Fact]
+    public async Task A_password_may_have_1024_characters()
+    {
+        await _etcd.Auth.UserAddAsync(new() { Name = "ann", Password = new string('x', 1024) });
+
+        var longer = _etcd.Auth.UserAddAsync(new() { Name = "bob", Password = new string('x', 1025) });
+
+        Assert.Contains("at most 1024", (await Assert.ThrowsAsync<RpcException>(() => longer.ResponseAsync)).Status.Detail);
     }
 
     [Fact]

@@ -256,7 +256,8 @@ public sealed class StoreAuthTests
         const int entriesOfSetup = 8;
         _store.Token = _root;
         _store.AssertRefused(StoreErrors.TooLarge, new AddUser { Name = new string('x', 5_000) });
-        for (var i = entriesOfSetup; i < new KeyValueLimits().MaxAuthEntries; i++)
+        AsRoot(new AddUser { Name = new string('x', 4_000) });
+        for (var i = entriesOfSetup + 1; i < new KeyValueLimits().MaxAuthEntries; i++)
         {
             AsRoot(new AddUser { Name = $"user{i}" });
         }

@@ -97,8 +97,8 @@ public sealed class StoreBudgetTests
     {
         Fill(20, valueBytes: 1_400_000);
 
-        _store.AssertRefused(StoreErrors.TooLarge, Touch(20));
-        _store.Apply(Touch(2)).OrThrow();
+        _store.AssertRefused(StoreErrors.TooLarge, Touch(13));
+        _store.Apply(Touch(11)).OrThrow();
 
         static TxnRequest Touch(int count) => new()
         {

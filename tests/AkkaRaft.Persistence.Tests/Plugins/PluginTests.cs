@@ -140,6 +140,7 @@ public sealed class PluginTests(OnRaft host)
         Assert.Contains("a tag has 1025 bytes in UTF-8, and the limit is 1024", tag.Message);
         Assert.Contains("the persistence id has 1025 bytes", id.Message);
         Assert.Contains("not valid Unicode", half.Message);
+        await Writer.WithAsync(_system, new string('i', 1024), new Labeled("x", [new string('t', 1024)]));
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Settings;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -151,6 +152,13 @@ public sealed class SeveralStateMachinesTests : IDisposable
     [InlineData("1st")]
     public Task An_invalid_name_is_refused(string name) =>
         AssertRefusedAsync(akka => akka.WithRaft(name, NewTally, raft => Local(raft, "a")), "cannot name a state machine");
+
+    [Fact]
+    public void A_name_may_have_32_characters()
+    {
+        Assert.Null(NamedSettings.WhyInvalid(new string('a', 32)));
+        Assert.Contains("up to 32", NamedSettings.WhyInvalid(new string('a', 33)));
+    }
 
     private static Tally NewTally(IServiceProvider services) => new(new Step(1));
 

@@ -109,6 +109,7 @@ public sealed class TableRowsTests : IDisposable
         Assert.Contains("would lose its comparer", WhyRefused(ignoringCase));
         Assert.Contains("must not be negative", WhyRefused(new Amount(1) { Value = -1 }));
         Assert.Equal(default, _tables.Totals);
+        Open<int, byte[]>().Set(1, new byte[4 << 20]);
 
         string WhyRefused<T>(T value)
             where T : notnull => Assert.Throws<SerializationException>(() => Open<int, T>().Set(1, value)).Message;
@@ -118,6 +119,8 @@ public sealed class TableRowsTests : IDisposable
     public void A_declaration_that_cannot_work_is_refused()
     {
         Assert.Contains("ASCII letters", Assert.Throws<ArgumentException>(() => new Table<int, int>("my seats")).Message);
+        Assert.Contains("up to 64", Assert.Throws<ArgumentException>(() => new Table<int, int>(new string('a', 65))).Message);
+        Assert.NotNull(new Table<int, int>(new string('a', 64)).Keys);
         Assert.Contains("Declare its type", Assert.Throws<SerializationException>(() => new Table<int, object>("any")).Message);
     }
 

@@ -53,6 +53,8 @@ public sealed class ExtremeValueTests : AgendaKit
         }
 
         Assert.Equal(last, Status(leader).LastLogIndex);
+        var longest = new UpdateMember(leader, new string('x', RequestRanges.MaxAddressLength));
+        Assert.Null(RequestRanges.WhyNotStorable(new ChangeMembersRequest([longest])));
     }
 
     [Theory]
