@@ -93,7 +93,7 @@ public sealed class ContextLimitTests() : RaftTestKit(servers: 1, stateMachine: 
 
     private UserStateMachine StateMachineOf(int format, out StateMachineFactory factory)
     {
-        factory = new StateMachineFactory(() => new Producer(), new PayloadCodec(Sys, allowJson: false));
+        factory = new StateMachineFactory(() => new Producer(latestVersion: 2), new PayloadCodec(Sys, allowJson: false));
         var settings = SpecConfiguration.SettingsOf(Sys.Settings.Config, Servers[0], joins: false);
         var user = new UserStateMachine(settings, factory, observer: null);
         user.State.Configuration = ClusterConfiguration.Empty with { Format = format };
@@ -111,16 +111,17 @@ public sealed class ContextLimitTests() : RaftTestKit(servers: 1, stateMachine: 
         public static Filler OfSize(int bytes) => new(new string('x', bytes - """{"Text":""}""".Length));
     }
 
+    /// <summary>The members of the innermost record are a level too.</summary>
     public sealed record Nest(int Level, Nest? Inner) : Work
     {
-        public static Nest OfDepth(int levels) => new(levels, levels == 1 ? null : OfDepth(levels - 1));
+        public static Nest OfDepth(int levels) => new(levels, levels == 2 ? null : OfDepth(levels - 1));
     }
 
-    private sealed class Producer() : StateMachine<int, Work, Work>(0)
+    private sealed class Producer(int latestVersion = 1) : StateMachine<int, Work, Work>(0)
     {
         public static readonly Produce OfMigration = new(Events: 257, Bytes: ShareBytes);
 
-        public override int LatestVersion => 2;
+        public override int LatestVersion => latestVersion;
 
         public override (int State, object? Result) Apply(int state, Work command)
         {
