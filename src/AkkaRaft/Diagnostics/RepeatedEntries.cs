@@ -28,6 +28,9 @@ internal sealed class RepeatedEntries
     /// <summary>How many stack frames are compared. It is enough to get past the framework's own methods that throw.</summary>
     private const int ComparedFrames = 8;
 
+    /// <summary>The most lines about reconnects that are counted at once. Each client that goes causes a new one.</summary>
+    private const int MaxReconnects = 1024;
+
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
     private static readonly string[] BadInput = ["Error while decoding incoming", "Deserialization failed", "Error caught channel"];
     private static readonly string[] Reconnects =
@@ -37,6 +40,9 @@ internal sealed class RepeatedEntries
 
     private readonly Dictionary<Fingerprint, Occurrences> _seen = [];
     private readonly Lock _gate = new();
+    private readonly Lazy<RepeatedEntries> _reconnects = new(() => new RepeatedEntries { Capacity = MaxReconnects });
+
+    private int Capacity { get; init; } = MaxEntries;
 
     private static TimeSpan Uptime => TimeSpan.FromMilliseconds(Environment.TickCount64);
 
@@ -61,7 +67,7 @@ internal sealed class RepeatedEntries
     {
         var text = $"{log.Message}";
         var isReconnect = Array.Exists(Reconnects, start => text.StartsWith(start, StringComparison.Ordinal));
-        return isReconnect && !Admits(LogLevel.ErrorLevel, text, null, Uptime, out _);
+        return isReconnect && !_reconnects.Value.Admits(LogLevel.ErrorLevel, text, null, Uptime, out _);
     }
 
     /// <summary>Whether to log an entry now. If so, append <c>note</c>, which tells the reader about the ones that are left out.</summary>
@@ -83,7 +89,7 @@ internal sealed class RepeatedEntries
             return count <= allowed;
         }
 
-        if (_seen.Count >= MaxEntries)
+        if (_seen.Count >= Capacity)
         {
             // Forgetting only lets some entries be logged early.
             _seen.Clear();

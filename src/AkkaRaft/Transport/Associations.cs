@@ -68,7 +68,10 @@ internal sealed class Associations : IExtension
             _listener = system.SystemActorOf(Props.Create(() => new Listener(this)), ListenerName);
 
             // Akka's own setting does not recognize a custom provider that is derived from that of Akka.Cluster.
-            LiftsQuarantines = !system.Settings.HasCluster && !_provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
+            var hasCluster = system.Settings.HasCluster || _provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
+            LiftsQuarantines = !hasCluster;
+            var limits = IdleEndpoints.Limits.For(_provider.RemoteSettings.RetryGateClosedFor);
+            system.SystemActorOf(Props.Create(() => new IdleEndpoints(limits, hasCluster)), "akka-raft-idle-endpoints");
         }
     }
 

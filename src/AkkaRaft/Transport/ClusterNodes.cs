@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Cluster;
 using MemberStatus = Akka.Cluster.MemberStatus;
@@ -13,6 +14,10 @@ internal sealed class ClusterNodes(ActorSystem system, string role) : IServerNod
         $"{_cluster.SelfAddress} sees no node with the role '{role}' in the Akka.Cluster. Check that this node has joined it";
 
     public static bool HasEnded(ActorSystem system) => Cluster.Get(system).IsTerminated;
+
+    /// <summary>It is never inlined, so that the assembly loads only if this is called.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static HashSet<Address> MembersOf(ActorSystem system) => [.. Cluster.Get(system).State.Members.Select(member => member.Address)];
 
     public IReadOnlyList<ServerNode> Current()
     {

@@ -27,10 +27,25 @@ internal sealed class Endpoints(ExtendedActorSystem system)
     public bool NeedsVerifying { get; private set; } = true;
 
     /// <summary>The nodes that this system has sent to, or could send to without connecting.</summary>
-    public IEnumerable<Address> Nodes => Named(Sending).Select(endpoint => NodeOf(endpoint, Sending));
+    public IEnumerable<Address> Nodes => NodesWith(Sending);
+
+    /// <summary>The nodes that have a connection which only receives.</summary>
+    public IEnumerable<Address> ReceivedNodes => NodesWith(Receiving);
 
     /// <summary>The reader of the connection that this system sends through. It identifies that connection. Null if none is open.</summary>
     public IActorRef? ReaderFor(Address node) => Of(node, Sending).SelectMany(ChildrenOf).SelectMany(ChildrenOf).FirstOrDefault();
+
+    /// <summary>The endpoints to send through whose nodes have no connection in either direction, and none that is being opened.</summary>
+    public IEnumerable<(Address Node, IActorRef Endpoint)> Idle()
+    {
+        var received = ReceivedNodes.ToHashSet();
+        return
+            from endpoint in Named(Sending)
+            where !ChildrenOf(endpoint).Any()
+            let node = NodeOf(endpoint, Sending)
+            where node is not null && !received.Contains(node)
+            select (node, endpoint);
+    }
 
     /// <summary>Warns once if the nodes that have answered a handshake keep having no reader. Only one actor calls this.</summary>
     /// <remarks>That means that Akka has renamed or moved its actors. A single reader proves that it has not.</remarks>
@@ -76,11 +91,14 @@ internal sealed class Endpoints(ExtendedActorSystem system)
     private static IEnumerable<IActorRef> ChildrenOf(IActorRef actor) => actor is ActorRefWithCell parent ? parent.Children : [];
 
     /// <summary>An endpoint's name consists of the prefix, the encoded address, a dash and a number.</summary>
-    private static Address NodeOf(IActorRef endpoint, string prefix)
+    /// <remarks>Returns null if the address is malformed. A caller can claim any.</remarks>
+    private static Address? NodeOf(IActorRef endpoint, string prefix)
     {
         var name = endpoint.Path.Name;
-        return Address.Parse(WebUtility.UrlDecode(name[prefix.Length..name.LastIndexOf('-')]));
+        return Address.TryParse(WebUtility.UrlDecode(name[prefix.Length..name.LastIndexOf('-')]), out var node) ? node : null;
     }
+
+    private IEnumerable<Address> NodesWith(string prefix) => Named(prefix).Select(endpoint => NodeOf(endpoint, prefix)).OfType<Address>();
 
     private IEnumerable<IActorRef> ReceiversOf(Address node) => Of(node, Receiving).SelectMany(ChildrenOf);
 

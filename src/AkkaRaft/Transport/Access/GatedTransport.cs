@@ -47,7 +47,7 @@ internal sealed class GatedTransport : AkkaTransport
     {
         var (address, inner) = await _transport.Listen().ConfigureAwait(false);
         var outer = new TaskCompletionSource<IAssociationEventListener>();
-        WhenSet(outer, listener => inner.TrySetResult(new Acceptor(_gate, listener)));
+        WhenSet(outer, listener => inner.TrySetResult(new Acceptor(_gate, SystemMessageUse.Of(System), listener)));
         return (address, outer);
     }
 
@@ -77,7 +77,7 @@ internal sealed class GatedTransport : AkkaTransport
             system.Settings.Setup.Get<RemotingCertificates>().HasValue ? wrappedTransport : new GatedTransport(wrappedTransport, system);
     }
 
-    private sealed class Acceptor(ConnectionGate gate, IAssociationEventListener akka) : IAssociationEventListener
+    private sealed class Acceptor(ConnectionGate gate, SystemMessageUse use, IAssociationEventListener akka) : IAssociationEventListener
     {
         public void Notify(IAssociationEvent ev)
         {
@@ -87,7 +87,7 @@ internal sealed class GatedTransport : AkkaTransport
                 return;
             }
 
-            var connection = new GatedConnection(inbound.Association);
+            var connection = new GatedConnection(inbound.Association, use.Inspect(inbound.Association.LocalAddress.Protocol));
             if (connection.TryEnter(gate))
             {
                 akka.Notify(new InboundAssociation(connection));
@@ -96,7 +96,7 @@ internal sealed class GatedTransport : AkkaTransport
     }
 
 #pragma warning disable CS0672, CS0618 // Akka calls the overload of Disassociate with a reason, which delegates to the obsolete one.
-    private sealed class GatedConnection(AssociationHandle connection)
+    private sealed class GatedConnection(AssociationHandle connection, Action<ByteString> inspect)
         : AssociationHandle(connection.LocalAddress, connection.RemoteAddress), IHandleEventListener
     {
         private ConnectionGate.Ticket? _ticket;
@@ -116,7 +116,11 @@ internal sealed class GatedTransport : AkkaTransport
             return true;
         }
 
-        public override bool Write(ByteString payload) => connection.Write(payload);
+        public override bool Write(ByteString payload)
+        {
+            inspect(payload);
+            return connection.Write(payload);
+        }
 
         public override void Disassociate()
         {
@@ -126,8 +130,9 @@ internal sealed class GatedTransport : AkkaTransport
 
         public void Notify(IHandleEvent ev)
         {
-            if (ev is InboundPayload)
+            if (ev is InboundPayload frame)
             {
+                inspect(frame.Payload);
                 _ticket!.Admit();
             }
             else if (ev is Disassociated)

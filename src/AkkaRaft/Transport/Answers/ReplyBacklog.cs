@@ -114,6 +114,12 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
             _links.Remove(address);
         }
 
+        if (_lines.Count == 0)
+        {
+            // A burst of clients must not leave a large table behind.
+            _links.TrimExcess();
+        }
+
         if (_links.Count > 0)
         {
             timers.StartSingleTimer(nameof(CheckBacklog), new CheckBacklog(), _lines.Count > 0 ? CheckInterval : Memory);

@@ -4,9 +4,14 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Transport;
 
-/// <summary>Reads and writes the frames that begin a connection of Akka.Remote.</summary>
+/// <summary>Reads and writes the frames of Akka.Remote that AkkaRaft needs to know.</summary>
 internal static class Frames
 {
+    private const byte PayloadTag = 0x0A;
+
+    /// <summary>The field <c>sequence</c> of an ordinary message's envelope.</summary>
+    private static ReadOnlySpan<byte> NotNumbered => [0x29, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF];
+
     public static Frame Greeting(Address origin, ulong uid)
     {
         var own = new Origin { Protocol = origin.Protocol, System = origin.System, Host = origin.Host, Port = (uint)origin.Port! };
@@ -28,6 +33,12 @@ internal static class Frames
         var container = TryParse(Frame.Parser, frame) is { } parsed ? TryParse(Container.Parser, parsed.Payload) : null;
         return container?.Envelope?.Recipient is { } recipient && ActorPath.TryParse(recipient.Path, out var path) ? path.Address : null;
     }
+
+    /// <summary>
+    /// Whether a frame may have a system message, or only acknowledges some. This runs for each frame, so it does not parse: an ordinary
+    /// message ends with its sequence number, which is the largest one.
+    /// </summary>
+    public static bool IsNumbered(ByteString frame) => frame.Span is [PayloadTag, ..] && !frame.Span.EndsWith(NotNumbered);
 
     private static T? TryParse<T>(MessageParser<T> parser, ByteString bytes)
         where T : class, IMessage<T>

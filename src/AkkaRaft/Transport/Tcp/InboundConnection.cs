@@ -19,6 +19,7 @@ internal sealed class InboundConnection : AssociationHandle, IHandleEventListene
     private readonly RemoteCaller _caller;
     private readonly ActorSystem _system;
     private readonly TimeSpan _maxHold;
+    private readonly Action<ByteString> _inspect;
     private readonly Lock _gate = new();
     private volatile ClientConnection? _client;
     private ByteString? _heldHandshake;
@@ -37,6 +38,7 @@ internal sealed class InboundConnection : AssociationHandle, IHandleEventListene
         _caller = caller;
         _system = system;
         _maxHold = handshakeTimeout / 2;
+        _inspect = SystemMessageUse.Of(system).Inspect(LocalAddress.Protocol);
         ReadHandlerSource.Task.ContinueWith(
             _ => connection.ReadHandlerSource.SetResult(this),
             CancellationToken.None,
@@ -55,7 +57,13 @@ internal sealed class InboundConnection : AssociationHandle, IHandleEventListene
             return true;
         }
 
-        return _client?.Write(payload) ?? _connection.Write(payload);
+        if (_client is { } client)
+        {
+            return client.Write(payload);
+        }
+
+        _inspect(payload);
+        return _connection.Write(payload);
     }
 
 #pragma warning disable CS0672, CS0618 // Akka calls the overload with a reason, which delegates to this one.
@@ -141,7 +149,15 @@ internal sealed class InboundConnection : AssociationHandle, IHandleEventListene
         Pass(new InboundPayload(handshake));
     }
 
-    private void Pass(IHandleEvent ev) => (_client ?? Akka).Notify(ev);
+    private void Pass(IHandleEvent ev)
+    {
+        if (_client is null && ev is InboundPayload frame)
+        {
+            _inspect(frame.Payload);
+        }
+
+        (_client ?? Akka).Notify(ev);
+    }
 }
 
 /// <summary>Who has opened a connection. <c>Name</c> has its IP address and its certificate, for the log.</summary>
