@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.EndToEnd.Churn;
 using AkkaRaft.EndToEnd.Compatibility;
 using AkkaRaft.EndToEnd.Effects;
 using AkkaRaft.EndToEnd.Hosts;
@@ -11,6 +12,7 @@ var command = new RootCommand("Tools for contributors, and the hosts that the en
 {
     PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), WebHostCommand.Create(), WarehouseHostCommand.Create(),
     DiscoveredHostCommand.Create(), MigratingHostCommand.Create(), AccountHostCommand.Create(), ReadersCommand.Create(),
+    LoneHostCommand.Create(),
 };
 
 // The hosts handle signals themselves.

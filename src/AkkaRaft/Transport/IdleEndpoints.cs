@@ -67,21 +67,24 @@ internal sealed class IdleEndpoints(IdleEndpoints.Limits limits, bool hasCluster
 
         // A new table also gives back the memory of a burst.
         _idleSince = idle.Select(each => each.Node).Distinct().ToDictionary(node => node, node => _idleSince.GetValueOrDefault(node, now));
-        var surplus = idle.GroupBy(each => _use.By(each.Node))
-            .SelectMany(kind => kind.OrderByDescending(each => _idleSince[each.Node]).Skip(kind.Key == Use.None ? 0 : limits.MaxKept))
-            .ToList();
-        foreach (var (node, endpoint) in surplus)
+        var hasSurplus = false;
+        foreach (var kind in idle.GroupBy(each => _use.By(each.Node)))
         {
-            if (now - _idleSince[node] >= (_use.By(node) == Use.None ? limits.Interval : limits.Grace))
+            foreach (var (rank, (node, endpoint)) in kind.OrderByDescending(each => _idleSince[each.Node]).Index())
             {
-                Context.System.Stop(endpoint);
+                var lifetime = limits.LifetimeOf(kind.Key, rank);
+                hasSurplus |= lifetime is not null;
+                if (now - _idleSince[node] >= lifetime)
+                {
+                    Context.System.Stop(endpoint);
+                }
             }
         }
 
         _use.Retain(_endpoints.Nodes.Concat(_endpoints.ReceivedNodes));
 
         // Akka.Remote's events race with its actors, so one more sweep follows the last event. After that, the timer rests.
-        if (_hasNews || surplus.Count > 0)
+        if (_hasNews || hasSurplus)
         {
             ScheduleSweep();
         }
@@ -97,15 +100,31 @@ internal sealed class IdleEndpoints(IdleEndpoints.Limits limits, bool hasCluster
         }
     }
 
-    /// <param name="Interval">The time between sweeps. An endpoint without sequence numbers stays at least that long.</param>
-    /// <param name="Grace">How long any other stays at least. A network fault can end many connections at once.</param>
+    /// <param name="Interval">The time between sweeps. Each endpoint stays at least that long.</param>
+    /// <param name="Grace">How long one stays that may have sequence numbers. A network fault can end many connections.</param>
     /// <param name="MaxKept">How many stay after that, for each of <see cref="Use.Likely"/> and <see cref="Use.Unknown"/>.</param>
     public sealed record Limits(TimeSpan Interval, TimeSpan Grace, int MaxKept)
     {
-        private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(5);
+        /// <summary>How many get the grace period. Akka.Remote's tables never shrink, so a burst of clients must not fill them.</summary>
+        private const int MaxInGrace = 256;
+
+        private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
 
         /// <summary>An endpoint looks idle while its gate is closed, although a first system message may wait in it.</summary>
         public static Limits For(TimeSpan gate) => new(gate > MinInterval ? gate : MinInterval, TimeSpan.FromMinutes(2), MaxKept: 16);
+
+        /// <summary>Returns how long an endpoint may be idle, or null if it stays.</summary>
+        /// <param name="use">What its link has carried.</param>
+        /// <param name="rank">How many of its kind have become idle after it.</param>
+        public TimeSpan? LifetimeOf(Use use, int rank)
+        {
+            if (use == Use.None || rank >= MaxInGrace)
+            {
+                return Interval;
+            }
+
+            return rank < MaxKept ? null : Grace;
+        }
     }
 
     private sealed record SweepDue : IDeadLetterSuppression;

@@ -14,6 +14,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 {
     private const int MinSweepCount = 64;
     private static readonly long StartedAt = Stopwatch.GetTimestamp();
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Guards the fields below. Pulsed when the thread must wake early.</summary>
@@ -24,6 +25,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     private readonly Thread _thread;
     private long _lastNumber;
     private int _sweepAtCount = MinSweepCount;
+    private TimeSpan _sweptAt;
 
     /// <summary>When the sleeping thread will wake up. While the thread is awake, this time is in the past.</summary>
     private TimeSpan _wakesAt;
@@ -111,12 +113,15 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     private void Enqueue(ScheduledWork work, TimeSpan deadline)
     {
         // Drop cancelled timers whenever the queue has doubled. This bounds the queue's size, at constant amortized cost.
-        if (_queue.Count >= _sweepAtCount)
+        // It may never double again after a burst, and a cancelled timer holds its actor. So time triggers a sweep too.
+        if (_queue.Count >= _sweepAtCount || HighResMonotonicClock - _sweptAt >= SweepInterval)
         {
             var live = _queue.UnorderedItems.Where(item => !item.Element.IsCancelled).ToList();
             _queue.Clear();
             _queue.EnqueueRange(live);
+            _queue.TrimExcess();
             _sweepAtCount = int.MaxValue;
+            _sweptAt = HighResMonotonicClock;
         }
 
         // The threshold follows the queue down, but rises only after a sweep.

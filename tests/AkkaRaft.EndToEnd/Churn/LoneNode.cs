@@ -1,0 +1,98 @@
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Messages;
+using AkkaRaft.Sharding;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.EndToEnd.Churn;
+
+/// <summary>A process with a cluster of one node, in the heap of a 540 MiB container, and its passing clients.</summary>
+internal sealed class LoneNode : IAsyncDisposable
+{
+    private const long ContainerBytes = 540 << 20;
+    private const string Entity = "party";
+
+    private readonly Deployment _kind;
+    private readonly ProcessProbe _probe = new();
+    private readonly TemporaryFolder _folder = new();
+    private readonly TestCluster? _program;
+    private readonly RunningProgram? _host;
+    private readonly ActorPath _server;
+    private readonly PlainClients _clients;
+
+    public LoneNode(Deployment kind, TestTls tls)
+    {
+        _kind = kind;
+        if (kind == Deployment.Program)
+        {
+            _program = TestCluster.Start(new TestClusterOptions { Nodes = 1, Environment = EnvironmentFor(_probe) });
+            _server = ActorPath.Parse(_program.Contacts[0]);
+            _clients = new PlainClients(new Raft.Query(new GetKey("key")), tls: null);
+            return;
+        }
+
+        var port = Ports.Free(1)[0];
+        string[] command = ["dotnet", typeof(LoneNode).Assembly.Location, LoneHostCommand.Name, $"{kind}", $"{port}", tls.Folder];
+        var environment = EnvironmentFor(_probe).ToDictionary(each => each.Key, string? (each) => each.Value);
+        _host = new RunningProgram(_folder.Path, command, environment);
+        var hasTls = kind == Deployment.HostWithTls;
+        var isRegion = kind == Deployment.Region;
+        var name = isRegion ? RegionRequest.ActorNameOf(LoneHostCommand.Region) : "raft";
+        _server = ActorPath.Parse($"akka.{(hasTls ? "ssl." : "")}tcp://{LoneHostCommand.SystemName}@127.0.0.1:{port}/user/{name}");
+        object request = isRegion ? new ShardingEnvelope(Entity, new ListGuests()) : new Raft.Query(new ListGuests());
+        _clients = new PlainClients(request, hasTls ? tls : null);
+    }
+
+    /// <summary>Only AkkaRaft's own transport answers under another name.</summary>
+    private bool HasOwnTransport => _kind is Deployment.Program or Deployment.HostWithTls;
+
+    public static Dictionary<string, string> EnvironmentFor(ProcessProbe probe) => new(probe.Variables)
+    {
+        ["DOTNET_GCTotalPhysicalMemory"] = $"{ContainerBytes:x}",
+        ["DOTNET_GCHeapHardLimit"] = $"{ContainerBytes * 3 / 4:x}",
+    };
+
+    public Task<Footprint> MeasureAsync() => _probe.MeasureAsync(_program?.ProcessId(0) ?? _host!.Id);
+
+    /// <summary>Lets a real client come and go, and for a region a proxy as well.</summary>
+    public async Task PassSystemAsync()
+    {
+        await _clients.PassAsSystemAsync(_server);
+        if (_kind == Deployment.Region)
+        {
+            await using var proxy = new TestHost(akka => akka.WithRemoting("127.0.0.1", 0)
+                .AddHocon("akka-raft.client.timeout = 60s", HoconAddMode.Prepend)
+                .WithRaftRegionProxy<GuestList>(
+                    LoneHostCommand.Region, LoneHostCommand.Extractor, options => options.ContactPoints.Add($"{_server.Address}")));
+            await proxy.StartAsync();
+            Assert.Empty(await RaftRegion.Get(proxy.System).QueryAsync(Entity, new ListGuests()));
+        }
+    }
+
+    /// <summary>Every tenth of these clients dials another name, as through a forwarded port.</summary>
+    public Task PassOnWireAsync(int clients)
+    {
+        var alias = ActorPath.Parse($"{_server.Address.WithHost("localhost")}{_server.ToStringWithoutAddress()}");
+        return Parallel.ForAsync(0, clients, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (number, _) =>
+            await _clients.PassOnWireAsync(HasOwnTransport && number % 10 == 0 ? alias : _server, number));
+    }
+
+    public override string ToString() => $"{_kind}";
+
+    public async ValueTask DisposeAsync()
+    {
+        _host?.Dispose();
+        if (_program is not null)
+        {
+            await _program.DisposeAsync();
+        }
+
+        _folder.Dispose();
+        _probe.Dispose();
+    }
+}
