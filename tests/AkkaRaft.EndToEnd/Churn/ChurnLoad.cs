@@ -71,7 +71,7 @@ internal sealed class ChurnLoad(TestCluster cluster, TestTls tls)
 
     private ActorPath ServerOf(int number) => ActorPath.Parse(cluster.Contacts[number % cluster.Contacts.Count]);
 
-    /// <summary>A system with a <see cref="KeyValueClient"/>. Every third one comes through a forwarded port, and so uses a relay.</summary>
+    /// <summary>A system with a <see cref="KeyValueClient"/>. Every third one uses a forwarded port, and so a relay.</summary>
     private async Task UseClientAsync(int number)
     {
         var node = ServerOf(number / 3).Address;

@@ -12,6 +12,7 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
 {
     private const int Clients = 10_000;
     private const int FirstClients = 16;
+    private const int FirstAsks = 64;
     private const int RealClients = 3;
     private const double Tolerance = 1.1;
 
@@ -38,9 +39,10 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
         await using var fresh = new LoneNode(kind, tls);
         await using var used = new LoneNode(kind, tls);
 
-        // The first clients load code, and make the node allocate what all share. DotNetty takes 16 MiB for each of its threads.
+        // The first clients load code, and fill what all share. DotNetty takes 16 MiB for each of its threads. Akka.Remote caches the last
+        // 1,024 paths, and each Ask has a new one.
         await Task.WhenAll(fresh.PassSystemAsync(), used.PassSystemAsync());
-        await Task.WhenAll(fresh.PassOnWireAsync(FirstClients), used.PassOnWireAsync(FirstClients));
+        await Task.WhenAll(fresh.PassOnWireAsync(FirstClients, FirstAsks), used.PassOnWireAsync(FirstClients, FirstAsks));
         output.WriteLine($"{kind} after its first clients: {await used.MeasureAsync()}");
         for (var client = 0; client < RealClients; client++)
         {

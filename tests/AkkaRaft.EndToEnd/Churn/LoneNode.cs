@@ -75,11 +75,11 @@ internal sealed class LoneNode : IAsyncDisposable
     }
 
     /// <summary>Every tenth of these clients dials another name, as through a forwarded port.</summary>
-    public Task PassOnWireAsync(int clients)
+    public Task PassOnWireAsync(int clients, int asks = 1)
     {
         var alias = ActorPath.Parse($"{_server.Address.WithHost("localhost")}{_server.ToStringWithoutAddress()}");
         return Parallel.ForAsync(0, clients, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (number, _) =>
-            await _clients.PassOnWireAsync(HasOwnTransport && number % 10 == 0 ? alias : _server, number));
+            await _clients.PassOnWireAsync(HasOwnTransport && number % 10 == 0 ? alias : _server, number, asks));
     }
 
     public override string ToString() => $"{_kind}";

@@ -11,7 +11,7 @@ using AkkaRaft.Wire.AkkaProto;
 
 namespace AkkaRaft.EndToEnd.Churn;
 
-/// <summary>Clients without a <see cref="RaftClient"/> that send one request and go.</summary>
+/// <summary>Clients without a <see cref="RaftClient"/> that ask and go.</summary>
 /// <param name="request">What they ask.</param>
 /// <param name="tls">The certificates, if the node needs one.</param>
 internal sealed class PlainClients(object request, TestTls? tls)
@@ -47,8 +47,8 @@ internal sealed class PlainClients(object request, TestTls? tls)
         }
     }
 
-    public Task PassOnWireAsync(ActorPath server, int number) =>
-        WireClient.PassAsync(server, _serialized.Value, _certificates[number % _certificates.Length]);
+    public Task PassOnWireAsync(ActorPath server, int number, int asks = 1) =>
+        WireClient.PassAsync(server, _serialized.Value, _certificates[number % _certificates.Length], asks);
 
     private static SslClientAuthenticationOptions OptionsOf(TestTls tls, string name) => new()
     {

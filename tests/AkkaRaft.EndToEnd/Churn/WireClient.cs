@@ -12,7 +12,7 @@ using Envelope = AkkaRaft.Wire.AkkaProto.Envelope;
 
 namespace AkkaRaft.EndToEnd.Churn;
 
-/// <summary>Does on the wire what a plain Akka client does with one <c>Ask</c>. An actor system would cost a thousand times more.</summary>
+/// <summary>Does on the wire what a plain Akka client does for an <c>Ask</c>. An actor system would cost far more.</summary>
 internal static class WireClient
 {
     private static int _lastClient;
@@ -28,8 +28,8 @@ internal static class WireClient
         };
     }
 
-    /// <summary>Connects under a new address, waits for the reply to a request, and closes the connection like a killed process.</summary>
-    public static async Task PassAsync(ActorPath server, Serialized request, SslClientAuthenticationOptions? tls)
+    /// <summary>Connects under a new address, waits for each reply, and closes the connection like a killed process.</summary>
+    public static async Task PassAsync(ActorPath server, Serialized request, SslClientAuthenticationOptions? tls, int asks)
     {
         using var deadline = new CancellationTokenSource(Eventually.Timeout);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -45,15 +45,18 @@ internal static class WireClient
         await WriteAsync(stream, Frames.Greeting(own.WithProtocol(own.Protocol["akka.".Length..]), uid: 1), deadline.Token);
         Assert.Equal(ControlKind.Associate, (await ReadAsync(stream, deadline.Token)).Control.Kind);
 
-        var envelope = new Envelope
+        for (var ask = 0; ask < asks; ask++)
         {
-            Recipient = new Reference { Path = $"{server}" },
-            Sender = new Reference { Path = $"{own}/temp/a" },
-            Message = request,
-            Sequence = ulong.MaxValue,
-        };
-        await WriteAsync(stream, new Frame { Payload = new Container { Envelope = envelope }.ToByteString() }, deadline.Token);
-        Assert.NotEmpty((await ReadAsync(stream, deadline.Token)).Payload);
+            var envelope = new Envelope
+            {
+                Recipient = new Reference { Path = $"{server}" },
+                Sender = new Reference { Path = $"{own}/temp/{ask}" },
+                Message = request,
+                Sequence = ulong.MaxValue,
+            };
+            await WriteAsync(stream, new Frame { Payload = new Container { Envelope = envelope }.ToByteString() }, deadline.Token);
+            Assert.NotEmpty((await ReadAsync(stream, deadline.Token)).Payload);
+        }
     }
 
     private static async Task WriteAsync(Stream stream, Frame frame, CancellationToken deadline)

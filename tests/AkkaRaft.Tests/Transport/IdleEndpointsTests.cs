@@ -113,6 +113,18 @@ public sealed class IdleEndpointsTests : IAsyncLifetime, IDisposable
         Assert.True(HasEndpoint(member));
     }
 
+    [Theory]
+    [InlineData(15, null)]
+    [InlineData(16, 120.0)]
+    [InlineData(255, 120.0)]
+    [InlineData(256, 5.0)]
+    public void The_more_endpoints_follow_the_sooner_one_with_sequence_numbers_stops(int followers, double? seconds)
+    {
+        var limits = IdleEndpoints.Limits.For(gate: TimeSpan.FromSeconds(5));
+
+        Assert.Equal(seconds, limits.LifetimeOf(Use.Likely, followers)?.TotalSeconds);
+    }
+
     private static Endpoints EndpointsOf(ActorSystem system) => new((ExtendedActorSystem)system);
 
     private static IActorRef StartEcho(ActorSystem system, string? name = null) =>
