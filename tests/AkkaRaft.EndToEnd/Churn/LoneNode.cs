@@ -75,14 +75,18 @@ internal sealed class LoneNode : IAsyncDisposable
     }
 
     /// <summary>Every tenth of these clients dials another name, as through a forwarded port.</summary>
-    public Task PassOnWireAsync(int clients, int asks = 1)
+    /// <remarks>At most a hundred come in a second. Real ones come more slowly, and tables keep the size of their peak.</remarks>
+    public async Task PassOnWireAsync(int clients, int asks = 1)
     {
         var alias = ActorPath.Parse($"{_server.Address.WithHost("localhost")}{_server.ToStringWithoutAddress()}");
-        return Parallel.ForAsync(0, clients, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (number, _) =>
-            await _clients.PassOnWireAsync(HasOwnTransport && number % 10 == 0 ? alias : _server, number, asks));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(40));
+        foreach (var numbers in Enumerable.Range(0, clients).Chunk(4))
+        {
+            await Task.WhenAll(numbers.Select(number =>
+                _clients.PassOnWireAsync(HasOwnTransport && number % 10 == 0 ? alias : _server, number, asks)));
+            await timer.WaitForNextTickAsync();
+        }
     }
-
-    public override string ToString() => $"{_kind}";
 
     public async ValueTask DisposeAsync()
     {
