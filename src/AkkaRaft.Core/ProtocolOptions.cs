@@ -39,6 +39,9 @@ internal sealed record ProtocolOptions
     /// <summary>The maximum size of the entries in one <see cref="AppendEntries"/>. A single entry may be larger.</summary>
     public int MaxBatchBytes { get; init; } = 64 * 1024;
 
+    /// <summary>The maximum size of the parts in which a larger command is sent. A narrow link gets smaller ones.</summary>
+    public int MaxPartBytes { get; init; } = 64 * 1024;
+
     /// <summary>
     /// The number of unacknowledged <see cref="AppendEntries"/> per follower, excluding heartbeats, above which a batch must be full.
     /// </summary>
@@ -176,6 +179,7 @@ internal sealed record ProtocolOptions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(MaxApplyDelay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(ListenBeforeForming, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxBatchEntries, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxPartBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxInFlight, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxUncommittedEntries, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxUnappliedEntries, 1);

@@ -239,6 +239,7 @@ public sealed record RaftSettings
         ElectionTimeoutMax = reader.Time("akka-raft.election-timeout-max"),
         HeartbeatInterval = reader.Time("akka-raft.heartbeat-interval"),
         MaxBatchBytes = SettingsChecks.BatchBytes(reader),
+        MaxPartBytes = SettingsChecks.BatchBytes(reader),
         MaxCommandBytes = SettingsChecks.CommandBytes(reader),
         MaxUncommittedBytes = BacklogBytes(reader),
         MaxUnappliedBytes = 4 * BacklogBytes(reader),

@@ -122,7 +122,9 @@ public class ProgressTests
     }
 
     private static Progress Fresh(long nextIndex) =>
-        new(S2, 0, I(nextIndex), FirstSequence, new SendWindow(minBytes: 1000, maxBytes: 1000, TimeSpan.Zero), TimeSpan.Zero);
+        new(S2, 0, I(nextIndex), FirstSequence, NewWindow(), new LinkWindow(NewWindow()), TimeSpan.Zero);
+
+    private static SendWindow NewWindow() => new(minBytes: 1000, maxBytes: 1000, TimeSpan.Zero);
 
     private static Progress Replicating(long match)
     {

@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
@@ -158,6 +159,25 @@ public class SleepTests
 
     private static long RoundOf(IReadOnlyList<RaftEffect> effects) =>
         effects.OfType<Send>().Select(send => send.Message).OfType<AppendEntries>().First().HeartbeatSequence;
+
+    [Theory]
+    [InlineData(60_000, true, RaftRole.Leader)]
+    [InlineData(60_000, false, RaftRole.Follower)]
+    [InlineData(10, true, RaftRole.Follower)]
+    public void A_leader_waits_longer_for_a_receipt_from_a_linked_node_but_not_forever(int bytes, bool isLinked, RaftRole role)
+    {
+        var scene = LinkedLeader(isLinked ? [S2, S3] : []);
+        var reply = new AppendEntriesReply(S2, S1, T(2), 1, Success: true, I(1), I(0), I(0), T(0));
+        scene.Step(new MessageReceived(scene.Now, reply) { LatestFormat = ClusterFormat.Parts });
+        scene.Step(new Propose(scene.Now, [new Proposal(R(1), Put(new string('x', bytes)), Forwarded: false)]));
+
+        scene.ElectionTimeout();
+        Assert.Equal(role, scene.Server.Role);
+
+        scene.Pass(Sleeping.MaxWriteStall.TotalMilliseconds);
+        scene.Step(new TimerElapsed(scene.Now, RaftTimer.Heartbeat));
+        Assert.Equal(RaftRole.Follower, scene.Server.Role);
+    }
 
     private static Scene LinkedFollower(ProtocolOptions options)
     {

@@ -12,6 +12,9 @@ namespace AkkaRaft.Core.Admission;
 /// </param>
 internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDelay, bool slowStart = true)
 {
+    /// <summary>The smallest size for a window that shares its link with heartbeats. It takes a quarter of a second at 1 Mbit/s.</summary>
+    public const int NarrowLinkBytes = 32 << 10;
+
     /// <summary>The most growth in one round trip. TCP's slow start grows no faster.</summary>
     private const int MaxGrowth = 2;
 
@@ -34,10 +37,11 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
     /// <param name="end">Where the part ends, such as an offset or a log index. It must be higher than that of the part before.</param>
     /// <param name="bytes">Its size.</param>
     /// <param name="now">Monotonic time.</param>
-    public void OnSent(long end, long bytes, TimeSpan now)
+    /// <param name="mayBeLate">Whether its acknowledgement also waits for a disk. Then only a quick one says something about the link.</param>
+    public void OnSent(long end, long bytes, TimeSpan now, bool mayBeLate = false)
     {
         InFlightBytes += bytes;
-        _parts.Enqueue(new Part(end, bytes, InFlightBytes, now));
+        _parts.Enqueue(new Part(end, bytes, InFlightBytes, now, mayBeLate));
     }
 
     /// <summary>Removes the parts that end at or before a position, and resizes the window.</summary>
@@ -47,7 +51,7 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
         {
             _parts.Dequeue();
             InFlightBytes -= part.Bytes;
-            if (now > part.SentAt)
+            if (now > part.SentAt && (!part.MayBeLate || now - part.SentAt <= queueDelay))
             {
                 Resize(part.InFlightBytes, roundTrip: now - part.SentAt);
             }
@@ -81,5 +85,5 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
     }
 
     /// <summary><c>InFlightBytes</c> includes the part itself. The link delivers all of them within the part's round trip.</summary>
-    private readonly record struct Part(long End, long Bytes, long InFlightBytes, TimeSpan SentAt);
+    private readonly record struct Part(long End, long Bytes, long InFlightBytes, TimeSpan SentAt, bool MayBeLate);
 }

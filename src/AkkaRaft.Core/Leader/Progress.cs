@@ -1,11 +1,14 @@
 using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>The leader's view of one follower (Raft paper, figure 2, "volatile state on leaders").</summary>
-internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, SendWindow window, TimeSpan now)
+internal sealed class Progress(
+    ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, SendWindow window, LinkWindow link, TimeSpan now)
 {
     private long _probeSinceSequence = firstSequence;
 
@@ -21,6 +24,14 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     public LogIndex MatchIndex { get; private set; }
 
     public LogIndex NextIndex { get; private set; } = nextIndex;
+
+    /// <summary>How many bytes of the entry at <see cref="NextIndex"/> have been sent in parts.</summary>
+    public int NextOffset { get; private set; }
+
+    public LinkWindow Link => link;
+
+    /// <summary>Whether the follower takes parts and sends receipts. An older build would take a part for a plain heartbeat.</summary>
+    public bool ReadsParts => Contact.LatestFormat >= ClusterFormat.Parts;
 
     /// <summary>How far the follower has been allowed to apply.</summary>
     public LogIndex SentApplied { get; private set; }
@@ -48,7 +59,7 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     public bool MaySendEntries(int maxInFlight, bool isBatchFull) => State switch
     {
         ProgressState.Probe => window.Count == 0,
-        ProgressState.Replicate => window.HasRoom && (window.Count < maxInFlight || isBatchFull),
+        ProgressState.Replicate => window.HasRoom && (link.HasRoom || !ReadsParts) && (window.Count < maxInFlight || isBatchFull),
         _ => false,
     };
 
@@ -64,8 +75,15 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
             if (State != ProgressState.Probe)
             {
                 NextIndex = last.Next;
+                NextOffset = 0;
             }
         }
+    }
+
+    public void SentPart(EntryPart part, TimeSpan time)
+    {
+        NextOffset = part.End;
+        link.OnPartSent(part.Data.Length, time);
     }
 
     /// <summary>Records a successful reply, which may start pipelining. Returns whether the match index advanced.</summary>
@@ -73,7 +91,12 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     {
         var risen = matchIndex > MatchIndex;
         MatchIndex = LogIndex.Max(MatchIndex, matchIndex);
-        NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next);
+        if (NextIndex <= MatchIndex)
+        {
+            NextIndex = MatchIndex.Next;
+            NextOffset = 0;
+        }
+
         if (State == ProgressState.Replicate)
         {
             window.OnAcknowledged(MatchIndex.Value, time);
@@ -106,7 +129,9 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     {
         State = next;
         Install = install;
+        NextOffset = 0;
         window.Reset();
+        link.Reset();
     }
 }
 

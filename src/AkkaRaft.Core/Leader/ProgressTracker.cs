@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
@@ -8,7 +9,7 @@ namespace AkkaRaft.Core.Leader;
 /// <summary>Tracks the progress of all followers, and computes how far a quorum of them has advanced.</summary>
 internal sealed class ProgressTracker : IFollowerNeeds
 {
-    /// <summary>Acknowledgements of entries wait for the disk. A slow one looks like a narrow link, but needs large writes.</summary>
+    /// <summary>Acknowledgements of entries wait for the disk, and a slow one needs large writes.</summary>
     private const long MinWindowBytes = 1 << 20;
 
     private readonly ServerState _state;
@@ -104,12 +105,21 @@ internal sealed class ProgressTracker : IFollowerNeeds
     /// <summary>Returns the follower for whose snapshot the leader cannot keep more entries at the moment, or null.</summary>
     public Progress? WithFullTransfer() => Array.Find(Peers, static peer => peer is { Install: not null, Transfer.IsFull: true });
 
-    private Progress ProgressOf(ServerId member) =>
-        new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.NewWindow(MinWindowBytes), _state.Now);
+    private Progress ProgressOf(ServerId member) => new(
+        member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.NewWindow(MinWindowBytes),
+        new LinkWindow(_state.NewWindow(SendWindow.NarrowLinkBytes)), _state.Now);
 
     private long SequenceOf(ServerId id) => id == _state.Id ? Sequence : Of(id)?.Contact.AnsweredSequence ?? 0;
 
-    private TimeSpan LastContactOf(ServerId id) => id == _state.Id ? _state.Now : Of(id)?.Contact.Last ?? TimeSpan.Zero;
+    private TimeSpan LastContactOf(ServerId id) =>
+        id == _state.Id || MayWaitForOtherGroups(id) ? _state.Now : Of(id)?.Contact.Last ?? TimeSpan.Zero;
+
+    /// <summary>
+    /// In a region: whether a follower's receipt may only be late, because other groups fill the link to its node. That link is up, but
+    /// the follower itself may be down. So this does not last.
+    /// </summary>
+    private bool MayWaitForOtherGroups(ServerId id) => _state.Links.Linked.Contains(id)
+        && Of(id) is { Link.Position: > 0 } peer && _state.Now - peer.Contact.Last < _state.Options.MaxWriteStall;
 
     /// <summary>The leader writes its log while it replicates, so only its durable entries count (dissertation, section 10.2.1).</summary>
     private LogIndex MatchOf(ServerId id) => id == _state.Id ? _state.Writes.DurableIndex : Of(id)?.MatchIndex ?? LogIndex.Zero;

@@ -39,35 +39,43 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
         }
     }
 
+    /// <summary>The followers take turns, so that none waits for all parts of another if their common link has become narrow.</summary>
     public void SendEntries()
     {
-        foreach (var peer in progress.Peers)
+        var hasSent = true;
+        while (hasSent)
         {
-            SendEntries(peer);
+            hasSent = false;
+            foreach (var peer in progress.Peers)
+            {
+                hasSent |= TrySendNext(peer);
+            }
         }
     }
 
     public void SendEntries(Progress peer)
     {
-        if (peer.State != ProgressState.Snapshot && NeedsSnapshot(peer))
+        var hasSent = true;
+        while (hasSent)
         {
-            snapshots.Begin(peer);
-        }
-
-        while (peer.NextIndex <= state.Log.LastIndex
-            && peer.NextIndex > state.Log.LastIncludedIndex
-            && peer.MaySendEntries(state.Options.MaxInFlight, IsBatchFull(peer)))
-        {
-            Send(peer, state.Log.Batch(peer.NextIndex, state.Options.MaxBatchEntries, state.Options.MaxBatchBytes));
+            hasSent = TrySendNext(peer);
         }
     }
 
     /// <summary>Uses the conflict hint to back up by whole terms instead of single entries (Raft paper, section 5.3).</summary>
     public void OnAppendRejected(Progress peer, AppendEntriesReply reply)
     {
+        // A follower that has matched before may be dropping entries as backpressure. Then the heartbeats must pace the attempts.
+        var isBackingUp = peer.State == ProgressState.Probe;
         var upTo = LogIndex.Min(reply.ConflictIndex, reply.RejectedIndex.Previous);
         peer.Probe(state.Log.LastIndexWithTermAtMost(reply.ConflictTerm, upTo) ?? LogIndex.Zero, progress.NextSequence());
         SendEntries(peer);
+
+        // If the probe is still due, its entry is too large for one.
+        if (isBackingUp && MaySendNext(peer))
+        {
+            Send(peer, []);
+        }
     }
 
     public void CancelInstalls(SnapshotMetadata snapshot)
@@ -169,28 +177,107 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
         return state.Skips.LastToApply(LogIndex.Min(state.Machine.LeaderApplied, committed), known: committed);
     }
 
-    private void Send(Progress peer, IReadOnlyList<LogEntry> entries)
+    private bool MaySendNext(Progress peer) =>
+        peer.NextIndex <= state.Log.LastIndex
+        && peer.NextIndex > state.Log.LastIncludedIndex
+        && peer.MaySendEntries(state.Options.MaxInFlight, IsBatchFull(peer));
+
+    /// <summary>Sends the next batch or part, and returns whether it did. A follower that needs a snapshot gets that instead.</summary>
+    private bool TrySendNext(Progress peer)
+    {
+        if (peer.State != ProgressState.Snapshot && NeedsSnapshot(peer))
+        {
+            snapshots.Begin(peer);
+        }
+
+        if (!MaySendNext(peer))
+        {
+            return false;
+        }
+
+        var next = state.Log[peer.NextIndex];
+        var partBytes = FittingLink(peer, state.Options.MaxPartBytes);
+        var isLarge = peer.NextOffset > 0 || EntryPart.DataOf(next).Length > partBytes;
+        if (!isLarge || peer.Contact.LatestFormat is > 0 and < ClusterFormat.Parts)
+        {
+            SendBatch(peer, state.Log.Batch(peer.NextIndex, state.Options.MaxBatchEntries, FittingLink(peer, state.Options.MaxBatchBytes)));
+            return true;
+        }
+
+        // A probe may be rejected, so it must not fill the link. A heartbeat serves as the probe.
+        if (peer is not { State: ProgressState.Replicate, ReadsParts: true })
+        {
+            return false;
+        }
+
+        SendPart(peer, EntryPart.Of(next, peer.NextOffset, partBytes));
+        return true;
+    }
+
+    private static int FittingLink(Progress peer, int maxBytes) =>
+        peer.ReadsParts ? (int)Math.Clamp(peer.Link.RequestBytes, 1, maxBytes) : maxBytes;
+
+    private void SendBatch(Progress peer, IReadOnlyList<LogEntry> entries)
+    {
+        var bytes = state.Log.BytesBetween(peer.NextIndex.Previous, entries[^1].Index);
+        Send(peer, entries);
+        AskForReceiptIfDue(peer, entries[^1].Index, bytes);
+    }
+
+    /// <summary>Sends a part. The follower answers the last one like a whole entry, and the others like heartbeats.</summary>
+    private void SendPart(Progress peer, EntryPart part)
+    {
+        if (!part.IsLast)
+        {
+            peer.SentPart(part, state.Now);
+        }
+
+        Send(peer, [], part);
+        if (part.IsLast)
+        {
+            AskForReceiptIfDue(peer, part.Entry.Index, part.Data.Length);
+        }
+    }
+
+    private void AskForReceiptIfDue(Progress peer, LogIndex last, long bytes)
+    {
+        if (peer is not { ReadsParts: true, State: ProgressState.Replicate })
+        {
+            return;
+        }
+
+        peer.Link.OnEntriesSent(last, bytes, state.Now);
+        if (peer.Link.AwaitsReceiptForLast)
+        {
+            Send(peer, []);
+        }
+    }
+
+    private void Send(Progress peer, IReadOnlyList<LogEntry> entries, EntryPart? part = null)
     {
         var previous = peer.Installing?.LastIncludedIndex ?? LogIndex.Max(peer.NextIndex.Previous, state.Log.LastIncludedIndex);
         var term = peer.Installing?.LastIncludedTerm ?? state.Log.TermAt(previous);
-        var last = previous + entries.Count;
+        var count = part is { IsLast: true } ? 1 : entries.Count;
+        var last = previous + count;
         var commit = state.Commits.CommitIndex;
-        var applied = AppliedFor(held: last);
+        var applied = AppliedFor(held: previous + entries.Count);
         var digest = state.Digests.LastUpTo(commit);
         var isProbe = peer.State == ProgressState.Probe;
         var isOrdered = isProbe && state.Configuration.Format >= ClusterFormat.Digests;
         state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, commit, progress.Sequence)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
+            Part = part,
+            Position = count == 0 ? peer.Link.Position : 0,
             LeaderApplied = applied,
             LeaderDurable = state.Writes.DurableIndex,
             PrevLogHash = isProbe ? state.Log.HashAt(previous, isOrdered) : 0,
             IsHashOrdered = isOrdered,
-            LaterDigest = digest.At > last ? digest : default,
+            LaterDigest = digest.At > previous + entries.Count ? digest : default,
         });
         if (peer.Installing is null)
         {
-            peer.Sent(entries.Count, state.Log.BytesBetween(previous, last), applied, state.Now);
+            peer.Sent(count, state.Log.BytesBetween(previous, last), applied, state.Now);
         }
     }
 }

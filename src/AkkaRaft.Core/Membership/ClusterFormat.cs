@@ -26,6 +26,9 @@ internal static class ClusterFormat
     /// <summary>From this format on, the placement of a restored region says where its backup comes from.</summary>
     public const int Origins = 5;
 
+    /// <summary>A build that reads this format takes large entries and large messages of clients in parts, and sends receipts.</summary>
+    public const int Parts = 5;
+
     /// <summary>The latest format that this build reads.</summary>
     public const int Latest = 5;
 

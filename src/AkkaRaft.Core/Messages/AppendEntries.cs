@@ -46,6 +46,15 @@ public sealed record AppendEntries(
     /// <summary>The last committed digest, if it comes after these entries. The follower need not check the earlier ones.</summary>
     internal DigestPosition LaterDigest { get; init; }
 
+    /// <summary>A part of the entry after PrevLogIndex, or null. Such a request has no entries, so it is also a heartbeat.</summary>
+    internal EntryPart? Part { get; init; }
+
+    /// <summary>The entries that the request carries, in whole or in part.</summary>
+    internal IReadOnlyList<LogEntry> Carried => Part is { } part ? [part.Entry] : Entries;
+
+    /// <summary>A count of the bytes that the leader has sent so far, or 0. The reply echoes it, to show that they have arrived.</summary>
+    internal long Position { get; init; }
+
     /// <summary>The last entry on the leader's disk. It is the leader's <see cref="Promise"/>, because a leader sends no replies.</summary>
     internal LogIndex LeaderDurable { get; init; }
 }

@@ -36,6 +36,9 @@ public sealed record AppendEntriesReply(
     /// <summary>The id of the follower's build, or 0 if it is unknown.</summary>
     public long BuildId { get; init; }
 
+    /// <summary>On success: the request's <see cref="AppendEntries.Position"/>.</summary>
+    internal long Position { get; init; }
+
     /// <summary>The sender's wall clock in UTC, or the default value if its state machine does not use the time.</summary>
     internal DateTime Clock { get; init; }
 }

@@ -12,6 +12,7 @@ internal sealed class FollowerState(
     ServerState state, RaftServer server, SnapshotReceiver receiver, LocalReads localReads, ClusterFormation formation)
     : RoleState(state, server)
 {
+    private readonly EntryAssembler _parts = new();
     private bool _hasLetOthersCampaign;
 
     /// <summary>A transfer that this server began as leader, and whose outcome is still unknown.</summary>
@@ -68,6 +69,7 @@ internal sealed class FollowerState(
         }
 
         FollowLeader(request.From);
+        request = _parts.Add(request);                          // Not in figure 2: a large entry comes in parts.
         LostWriteCheck.Check(State, request);                   // Not in figure 2: a leader from an old copy of a disk.
         State.Commits.NoteLeaderCommit(request.LeaderCommit);   // Not in figure 2: how far this server lags.
         State.Checks.LaterDigest = request.LaterDigest;         // Not in figure 2: the digest to check first.
@@ -155,6 +157,7 @@ internal sealed class FollowerState(
         {
             Priority = State.Options.Priority,
             BuildId = State.Machine.Profile.BuildId,
+            Position = request.Position,
             Clock = State.Machine.ClockToSend,
         };
         State.Post(reply, acknowledged: match);

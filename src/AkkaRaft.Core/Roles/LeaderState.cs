@@ -213,6 +213,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             peer.Contact.Priority = reply.Priority;
             peer.Contact.HasOtherBuild = State.Machine.IsOtherBuild(reply.BuildId);
             State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
+            peer.Link.OnReply(reply.MatchIndex, reply.Position, State.Now);
             OnMatch(peer, reply.HeartbeatSequence, reply.MatchIndex);
             return;
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Wire;
 using Google.Protobuf;
@@ -48,7 +49,7 @@ internal sealed class Outbox(IActorRef node, LinkSetup setup, RaftMessageSeriali
 
         foreach (var (recipient, parcel) in _parcels)
         {
-            peers.Send(recipient, new Proto.Envelope { Items = parcel.Items });
+            peers.SendItems(recipient, parcel.Items, parcel.SizeBytes);
         }
 
         _parcels.Clear();
@@ -60,10 +61,18 @@ internal sealed class Outbox(IActorRef node, LinkSetup setup, RaftMessageSeriali
         var item = new Proto.Item { Group = next.Group, Manifest = serializer.Manifest(next.Message), Data = data };
         var sizeBytes = CodedOutputStream.ComputeMessageSize(item) + 1;
         _parcels.TryGetValue(next.To, out var parcel);
-        if (parcel is not null && parcel.SizeBytes + sizeBytes > setup.Settings.Protocol.MaxBatchBytes)
+        var needsParts = next.Message is ClientMessage or Answers && peers.NeedsParts(next.To, sizeBytes);
+        if (parcel is not null && (needsParts || parcel.SizeBytes + sizeBytes > setup.Settings.Protocol.MaxBatchBytes))
         {
-            peers.Send(next.To, new Proto.Envelope { Items = parcel.Items });
+            peers.SendItems(next.To, parcel.Items, parcel.SizeBytes);
+            _parcels.Remove(next.To);
             parcel = null;
+        }
+
+        if (needsParts)
+        {
+            peers.SendInParts(next.To.Id, new Proto.Envelope { Items = new Proto.Items { All = { item } } }, sizeBytes);
+            return;
         }
 
         parcel ??= new Parcel();

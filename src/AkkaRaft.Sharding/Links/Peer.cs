@@ -14,6 +14,9 @@ internal sealed class Peer(NodeId id, Address address, AssociationMonitor watch,
 
     public AssociationMonitor Watch => watch;
 
+    /// <summary>The size of the groups' messages that were sent to the node since its last heartbeat.</summary>
+    public int BytesSinceHeartbeat { get; set; }
+
     /// <summary>
     /// The sender of the node's last heartbeat. It is used only while the link is up, because it is useless after a restart.
     /// </summary>

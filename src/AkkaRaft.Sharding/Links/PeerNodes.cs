@@ -26,11 +26,15 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
     private const int MaxUnknownNodes = 256;
 
+    /// <summary>The most bytes of envelopes between two heartbeats. They take a tenth of a second at 10 Mbit/s.</summary>
+    private const int BytesPerHeartbeat = 128 << 10;
+
     private static readonly TimeSpan ForgetUnknownNodeAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ComplaintInterval = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly Associations _associations = Associations.Of(context.System, setup.Settings.LiftQuarantine);
+    private readonly Courier _courier = Courier.Of(context.System);
     private readonly BoundedLog _log = BoundedLog.For(context);
     private readonly string _path = context.Self.Path.ToStringWithoutAddress();
     private volatile Dictionary<NodeId, Address> _addresses = [];
@@ -178,6 +182,11 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
 
         peer.Heartbeat = envelope.Heartbeat;
         peer.LatestFormat = Older.Resolve(envelope.LatestFormat);
+        if (!setup.IsProxy)
+        {
+            _courier.NoteMember(peer.Address, peer.LatestFormat);
+        }
+
         if (peer.Watch.KeepsReporting(!peer.Heartbeat.HearsReceiver && !IsSilent, Now))
         {
             _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
@@ -264,6 +273,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
 
     public void SendHeartbeat(Peer peer)
     {
+        peer.BytesSinceHeartbeat = 0;
         if (!IsSilent)
         {
             var heartbeat = HeartbeatFormat.Write(Links.HeartbeatFor(peer.Id.Name));
@@ -294,6 +304,31 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             Send(_peers[recipient.Id], envelope);
         }
     }
+
+    /// <summary>Sends the groups' messages. Each group has its own window, so together they can fill a narrow link for long.</summary>
+    public void SendItems(Recipient recipient, Proto.Items items, int sizeBytes)
+    {
+        Send(recipient, new Proto.Envelope { Items = items });
+        if (recipient.Proxy is not null || setup.IsProxy)
+        {
+            return;
+        }
+
+        var peer = _peers[recipient.Id];
+        peer.BytesSinceHeartbeat += sizeBytes;
+        if (peer.BytesSinceHeartbeat >= BytesPerHeartbeat)
+        {
+            SendHeartbeat(peer);
+        }
+    }
+
+    /// <summary>Whether a request or an answer of this size must take <see cref="SendInParts"/>.</summary>
+    public bool NeedsParts(Recipient recipient, int sizeBytes) =>
+        recipient.Proxy is null && _courier.WouldPace(_peers[recipient.Id].Address, sizeBytes);
+
+    /// <summary>Sends an envelope to a node that is up. Heartbeats and the messages between replicas overtake it.</summary>
+    public void SendInParts(NodeId to, Proto.Envelope envelope, int sizeBytes) =>
+        _courier.Tell(_peers[to].Speaker, Stamp(envelope, to), sizeBytes, context.Self);
 
     public LinkMessage Stamp(Proto.Envelope envelope, NodeId to)
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Messages;
 using AkkaRaft.Server;
 
 namespace AkkaRaft.Sharding.Replicas;
@@ -33,7 +34,7 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
     {
     }
 
-    public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
+    public void RecordContact(PeerMessage received, IActorRef sender)
     {
     }
 

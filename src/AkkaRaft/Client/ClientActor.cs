@@ -104,7 +104,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             var close = new ProposeRequest(new CloseSession(session)) { Token = _calls.LastToken };
             var message = new ClientMessage(close) { ClusterId = _contacts.ClusterId, History = Leader.History };
-            _contacts.TargetOf(leader, Now).Tell(message, Self);
+            _contacts.Send(_contacts.TargetOf(leader, Now), message);
         }
     }
 
@@ -144,7 +144,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             foreach (var message in ClientMessage.Split(requests, _settings.MaxBatchBytes, _contacts.ClusterId, Leader.History))
             {
-                server.Tell(message, Self);
+                _contacts.Send(server, message);
             }
         }
 
@@ -246,6 +246,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             _lastAnswer = Now;
             RecordContact(source, _lastAnswer);
+            if (answers.BytesAhead > 0)
+            {
+                _contacts.NoteTransfer(source, Math.Min(answers.BytesAhead, _settings.MaxAnswerBytes));
+            }
+
             if (!Leader.AcceptHistory(answers.History))
             {
                 // Only a status says enough to choose between histories.
@@ -410,7 +415,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             foreach (var check in overdue.Key is null ? [] : PendingCalls.ChecksOf(overdue))
             {
-                _contacts.TargetOf(overdue.Key!, now).Tell(check, Self);
+                _contacts.Send(_contacts.TargetOf(overdue.Key!, now), check);
             }
         }
     }

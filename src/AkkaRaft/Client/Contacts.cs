@@ -21,6 +21,7 @@ internal sealed class Contacts : IServerView
     private readonly string _serverPath;
     private readonly TimeSpan _reconnectAfter;
     private readonly Associations _associations;
+    private readonly Courier _courier;
     private readonly DialResults _dials;
     private readonly Routes _routes;
     private readonly AssociationMonitor _leaderless;
@@ -43,6 +44,7 @@ internal sealed class Contacts : IServerView
         Leader = leader;
         _associations = Associations.Of(context.System);
         _associations.LiftsQuarantines |= settings.LiftQuarantine;
+        _courier = Courier.Of(context.System);
         _dials = DialResults.Of(context.System);
         _routes = new Routes(settings.Gateway);
 
@@ -77,6 +79,13 @@ internal sealed class Contacts : IServerView
             ? new ServerTarget(Relay.At(gateway, _context.System), gateway, path)
             : new ServerTarget(contact.Target);
     }
+
+    /// <summary>Sends requests, or a check of them. They arrive in the order of these calls.</summary>
+    public void Send(ServerTarget server, ClientMessage message) =>
+        _courier.Tell(server.Target, server.Wrap(message), message.SizeBytes(), _context.Self);
+
+    /// <inheritdoc cref="Associations.NoteTransfer" />
+    public void NoteTransfer(AnswerSource source, int bytes) => _associations.NoteTransfer(source.Sender.Path.Address, bytes);
 
     /// <summary>Sends a request that is safe to repeat. Returns whether it has tried the server's own address.</summary>
     public bool Send(string path, ServerRequest request, TimeSpan now)
@@ -396,8 +405,9 @@ internal sealed class Contacts : IServerView
 /// <summary>Where a client sends a server's messages: to that server, or to the relay of a gateway, with the server's path.</summary>
 internal readonly record struct ServerTarget(ICanTell Target, Address? Gateway = null, string? Server = null)
 {
-    public void Tell(IRaftWireMessage message, IActorRef sender) =>
-        Target.Tell(Server is null ? message : new Relayed(Server, message), sender);
+    public void Tell(IRaftWireMessage message, IActorRef sender) => Target.Tell(Wrap(message), sender);
+
+    public IRaftWireMessage Wrap(IRaftWireMessage message) => Server is null ? message : new Relayed(Server, message);
 }
 
 /// <summary>Where an answer comes from. <c>Link</c> is that of a <see cref="Relayed"/> answer, and null for a direct one.</summary>

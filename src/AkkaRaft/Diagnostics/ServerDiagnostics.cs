@@ -125,7 +125,7 @@ internal sealed class ServerDiagnostics : IDisposable
     {
         switch (message)
         {
-            case AppendEntries { Entries: { Count: > 0 } entries } when RaftMetrics.AppendEntries.Enabled:
+            case AppendEntries { Carried: { Count: > 0 } entries } when RaftMetrics.AppendEntries.Enabled:
                 RaftMetrics.AppendEntries.Record(entries.Count, Attributes);
                 RaftMetrics.AppendSize.Record(SizeOf(entries), Attributes);
                 break;

@@ -52,7 +52,7 @@ internal sealed class WriteTraces(ServerDiagnostics server)
 
     public string? TraceParentOf(RaftMessage message)
     {
-        if ((_current.Count == 0 && _uncommitted.Count == 0) || message is not AppendEntries { Entries: { Count: > 0 } entries })
+        if ((_current.Count == 0 && _uncommitted.Count == 0) || message is not AppendEntries { Carried: { Count: > 0 } entries })
         {
             return null;
         }

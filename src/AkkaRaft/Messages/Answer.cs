@@ -10,6 +10,9 @@ internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer>
     /// <summary>The largest command or query that fits into the server's frame, in bytes. It is 0 if that is unknown.</summary>
     public int MaxRequestBytes { get; init; }
 
+    /// <summary>The size of a large message that follows this one, or 0. The connection looks silent until all of it has arrived.</summary>
+    public int BytesAhead { get; init; }
+
     /// <summary>The number that the client must send back as <see cref="ClientMessage.Receipt"/>, or 0.</summary>
     public long Receipt { get; init; }
 

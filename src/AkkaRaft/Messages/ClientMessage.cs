@@ -26,6 +26,9 @@ internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Request
     /// <summary>The <see cref="Answers.Receipt"/> of the last answers that the client has got, or 0.</summary>
     public long Receipt { get; init; }
 
+    /// <summary>An estimate of the serialized size of the requests.</summary>
+    public int SizeBytes() => Requests.Sum(request => request.SizeBytes());
+
     /// <summary>Packs requests into messages of up to <c>maxBytes</c>. A larger request gets its own message.</summary>
     public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId, long history)
     {

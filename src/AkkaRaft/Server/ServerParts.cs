@@ -32,7 +32,7 @@ internal sealed class ServerParts
         Peers = new PeerTransport(settings, server, directory, Journal, setup.Data);
         Reports = new ReportTransport(settings, server, Peers, stateMachines);
 
-        Pending = new PendingRequests(setup, server, directory);
+        Pending = new PendingRequests(setup, server, directory, Courier.Of(context.System));
         var gate = new RequestGate(system, setup, stateMachines);
         Access = new AccessControl(server, stateMachines, Pending, gate, Exposure.Of(system), ClientPermissions.Of(system), setup.Replica);
         var reads = new ClientReads(settings, server, Pending, Access);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
@@ -46,7 +47,7 @@ internal sealed class ServerStandIn
     public void Reject(ClientMessage message, IActorRef client)
     {
         var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = Status.DownReason };
-        var replies = new ReplyBatcher(_settings, _context.Self);
+        var replies = new ReplyBatcher(_settings, _context.Self, Courier.Of(_context.System));
         foreach (var request in message.Requests)
         {
             replies.Add(new PendingRequest(request, client), new FailureAnswer(request.Id, failure, null, []));

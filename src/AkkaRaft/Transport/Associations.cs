@@ -22,6 +22,9 @@ namespace AkkaRaft.Transport;
 /// </summary>
 internal sealed class Associations : IExtension
 {
+    /// <summary>The slowest link on which a large message arrives before its silence replaces the connection: 2 Mbit/s.</summary>
+    public const int MinBytesPerSecond = 250_000;
+
     private const int MaxRemembered = 256;
 
     private const string ListenerName = "akka-raft-associations";
@@ -53,6 +56,7 @@ internal sealed class Associations : IExtension
     private readonly ConcurrentDictionary<Address, TimeSpan> _quarantined = new();
     private readonly ConcurrentDictionary<Address, int> _echoes = new();
     private readonly ConcurrentDictionary<Address, bool> _servers = new();
+    private readonly ConcurrentDictionary<Address, (TimeSpan Until, int Echoes)> _transfers = new();
     private readonly ActorSystem _system;
     private readonly IActorRef _listener = ActorRefs.Nobody;
 
@@ -105,9 +109,27 @@ internal sealed class Associations : IExtension
     /// <summary>Records an answer to any client of this system. On a full link, a check waits for seconds after their requests.</summary>
     public void NoteAnswer(Address node) => _echoes.AddOrUpdate(node, 1, static (_, echoes) => echoes + 1);
 
+    /// <summary>Records that a large message to or from a node is under way. The node cannot be heard until all of it has arrived.</summary>
+    public void NoteTransfer(Address node, int bytes)
+    {
+        var until = Now + TimeSpan.FromSeconds((double)bytes / MinBytesPerSecond);
+        var echoes = EchoesOf(node);
+
+        // Without an answer in between, a series of large messages would keep a broken connection forever.
+        if (!_transfers.TryGetValue(node, out var last) || (last.Echoes != echoes && last.Until < until))
+        {
+            Remember(_transfers, node, (until, echoes));
+        }
+    }
+
     /// <summary>Records a request to a node. Reconnects only if the whole node is silent: other actors share the connection.</summary>
     public void NoteRequest(AssociationMonitor watch, Address node, TimeSpan now)
     {
+        if (MayBeTransferring(node))
+        {
+            return;
+        }
+
         switch (watch.Asked(now, EchoesOf(node)))
         {
             case ContactGap.Short:
@@ -183,6 +205,8 @@ internal sealed class Associations : IExtension
 
     public bool HasServer(Address node) => _servers.ContainsKey(node);
 
+    private bool MayBeTransferring(Address node) => _transfers.TryGetValue(node, out var transfer) && Now < transfer.Until;
+
     private bool IsWithin(ConcurrentDictionary<Address, TimeSpan> times, Address node, TimeSpan time) =>
         times.TryGetValue(node, out var before) && Now - before < time;
 
@@ -243,7 +267,7 @@ internal sealed class Associations : IExtension
 
     private void CheckOrRenew(Address node, Connection connection)
     {
-        if (connection.UnansweredChecks >= MaxUnansweredChecks && Renew(node))
+        if (MayBeTransferring(node) || (connection.UnansweredChecks >= MaxUnansweredChecks && Renew(node)))
         {
             return;
         }
@@ -265,6 +289,7 @@ internal sealed class Associations : IExtension
                     Suspect(made.RemoteAddress);
                 }
 
+                _transfers.TryRemove(made.RemoteAddress, out _);
                 _endedHereAt.TryRemove(made.RemoteAddress, out _);
                 Remember(_associatedAt, made.RemoteAddress, Now);
                 _established[made.RemoteAddress] = true;

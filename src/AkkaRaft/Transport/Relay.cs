@@ -63,6 +63,7 @@ internal sealed class Relay : IExtension
         private readonly IActorRefProvider _provider = ((ExtendedActorSystem)Context.System).Provider;
         private readonly int _maxPayloadBytes = SettingsChecks.PayloadBytes(settings);
         private readonly TimeSpan _queueDelay = settings.Time("akka-raft.election-timeout-min") / 4;
+        private readonly Courier _courier = Courier.Of(Context.System);
         private readonly Dictionary<Address, RelayLink> _links = [];
         private long _lastProbe;
 
@@ -173,7 +174,7 @@ internal sealed class Relay : IExtension
             if (!_links.TryGetValue(node, out var link))
             {
                 var other = At(node, Context.System);
-                link = new RelayLink(_queueDelay, message => other.Tell(message), () => Probe(other));
+                link = new RelayLink(_queueDelay, (message, bytes) => _courier.Tell(other, message, bytes, Self), () => Probe(other));
                 _links.Add(node, link);
             }
 
@@ -183,7 +184,7 @@ internal sealed class Relay : IExtension
         private long Probe(IActorRef other)
         {
             _lastProbe++;
-            other.Tell(new Identify(_lastProbe));
+            _courier.Tell(other, new Identify(_lastProbe), sizeBytes: 0, Self);
             return _lastProbe;
         }
     }

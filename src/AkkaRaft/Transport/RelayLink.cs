@@ -7,9 +7,9 @@ namespace AkkaRaft.Transport;
 /// in the network. A probe follows them, and its answer shows that they have arrived.
 /// </summary>
 /// <param name="queueDelay">How much they may delay the heartbeats.</param>
-/// <param name="send">Sends a message.</param>
+/// <param name="send">Sends a message of the given size.</param>
 /// <param name="probe">Sends a probe, and returns its number. Each has a higher one than the last.</param>
-internal sealed class RelayLink(TimeSpan queueDelay, Action<object> send, Func<long> probe)
+internal sealed class RelayLink(TimeSpan queueDelay, Action<object, int> send, Func<long> probe)
 {
     public const int MinWindowBytes = 128 << 10;
     public const int MaxWaitingBytes = 32 << 20;
@@ -62,7 +62,7 @@ internal sealed class RelayLink(TimeSpan queueDelay, Action<object> send, Func<l
                 continue;
             }
 
-            send(next.Message);
+            send(next.Message, next.Bytes);
             _unprobedBytes += next.Bytes;
             if (_unprobedBytes >= BytesPerProbe)
             {

@@ -21,6 +21,8 @@ internal static partial class ProtoReader
 
     private const string CorrelationId = nameof(Raft.Reply.CorrelationId);
 
+    public static partial MessagePart Read(Proto.MessagePart part);
+    public static partial PartReceipt Read(Proto.PartReceipt receipt);
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateMachineList Read(Proto.StateMachineList list);
@@ -109,6 +111,7 @@ internal static partial class ProtoReader
         return new Answers(Server(answers.Server), Term(answers.Term), items, answers.ClusterId, Number(answers.History))
         {
             MaxRequestBytes = answers.MaxRequestBytes,
+            BytesAhead = answers.BytesAhead,
             Receipt = answers.Receipt,
             SharesResults = sharesResults,
         };
@@ -156,7 +159,7 @@ internal static partial class ProtoReader
         var term = Term(received.Term);
         RaftMessage content = received switch
         {
-            { AppendEntries: { } message } => Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1)),
+            { AppendEntries: { } message } => Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1), PartOf(message)),
             { InstallSnapshot: { } chunk } when Number(chunk.Offset) + chunk.Data.Length > chunk.Snapshot?.SizeBytes =>
                 throw new SerializationException($"A chunk extends past the {chunk.Snapshot.SizeBytes} bytes of its snapshot."),
             { AppendEntriesReply: { } message } => Read(message, from, to, term),
@@ -271,7 +274,9 @@ internal static partial class ProtoReader
     private static partial Payload? ReadResult(Proto.Payload? result);
 
     [MapperIgnoreSource(nameof(message.Entries))]
-    private static partial AppendEntries Read(Proto.AppendEntries message, ServerId from, ServerId to, Term term, LogEntry[] entries);
+    [MapperIgnoreSource(nameof(message.Part))]
+    private static partial AppendEntries Read(
+        Proto.AppendEntries message, ServerId from, ServerId to, Term term, LogEntry[] entries, EntryPart? part);
 
     [MapProperty(nameof(snapshot.Checksum), nameof(SnapshotMetadata.Checksum), Use = nameof(ReadChecksum))]
     private static partial SnapshotMetadata Read(Proto.Snapshot snapshot);
@@ -282,6 +287,19 @@ internal static partial class ProtoReader
     /// <summary>Reads a traceparent. A malformed one is ignored, because tracing must not fail a request.</summary>
     [UserMapping(Default = false)]
     private static string? ReadTrace(string traceParent) => traceParent.Length == RaftTracing.TraceParentLength ? traceParent : null;
+
+    [UserMapping(Ignore = true)]
+    private static EntryPart? PartOf(Proto.AppendEntries message)
+    {
+        if (message.Part is not { } received)
+        {
+            return null;
+        }
+
+        var part = new EntryPart(Read([Present(received.Entry)], message.PrevLogIndex + 1)[0], received.Offset, received.TotalBytes);
+        var fits = part.Offset >= 0 && part.Data.Length > 0 && (long)part.Offset + part.Data.Length <= part.TotalBytes;
+        return fits && message.Entries.Count == 0 ? part : throw new SerializationException("A part does not fit into its entry.");
+    }
 
     private static LogEntry[] Read(IList<Proto.Entry> entries, long firstIndex) =>
     [

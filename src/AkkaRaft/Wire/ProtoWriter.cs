@@ -15,6 +15,8 @@ namespace AkkaRaft.Wire;
 internal static partial class ProtoWriter
 {
     public static partial Proto.ClientMessage Write(ClientMessage message);
+    public static partial Proto.MessagePart Write(MessagePart part);
+    public static partial Proto.PartReceipt Write(PartReceipt receipt);
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
 
     [MapperIgnoreTarget(nameof(Proto.Status.CorrelationId))]
@@ -216,6 +218,7 @@ internal static partial class ProtoWriter
 
     private static partial Proto.StateReport Write(StateReport report, Forwarding route, string token);
     private static partial Proto.AppendEntries Write(AppendEntries message);
+    private static partial Proto.EntryPart Write(EntryPart part);
     private static partial Proto.AppendEntriesReply Write(AppendEntriesReply message);
     private static partial Proto.PreVote Write(PreVote message);
     private static partial Proto.PreVoteReply Write(PreVoteReply message);

@@ -42,6 +42,8 @@ internal sealed class RaftMessageSerializer : SerializerWithStringManifest, IExa
         Plain<ServerRequest, Proto.ClientRequest>(ServerRequestManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
         Plain<Relayed, Proto.Relayed>(RelayedManifest, ProtoWriter.Write, ProtoReader.Read),
+        Plain<MessagePart, Proto.MessagePart>("m", ProtoWriter.Write, ProtoReader.Read),
+        Plain<PartReceipt, Proto.PartReceipt>("mr", ProtoWriter.Write, ProtoReader.Read),
         Plain<ReportMessage, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
         Plain<ListStateMachines, Proto.ListStateMachines>(ListManifest, _ => new(), _ => new ListStateMachines()),
         Plain<StateMachineList, Proto.StateMachineList>("la", ProtoWriter.Write, ProtoReader.Read),

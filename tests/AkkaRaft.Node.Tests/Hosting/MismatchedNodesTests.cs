@@ -17,8 +17,8 @@ public sealed class MismatchedNodesTests
     [Fact]
     public async Task The_status_names_the_node_with_a_smaller_frame_until_it_is_restarted_as_advised()
     {
-        const string warning = $"Warning: {FrameKey} is 128000 bytes on node3, but 2097152 bytes on node1. node3 falls behind at the"
-            + " first entry that does not fit. Set it to 2097152b on node3, and restart that server";
+        const string warning = $"Warning: {FrameKey} is 128000 bytes on node3, but 2097152 bytes on node1. node3 cannot receive a"
+            + " message that does not fit. Set it to 2097152b on node3, and restart that server";
         await using var nodes = new LocalNodes(3);
         _ = nodes.Run(0, "akka-raft.priority = 1");
         _ = nodes.Run(1);

@@ -161,6 +161,7 @@ internal sealed class Run
             SnapshotCatchUpEntries = IsSet(61) ? int.MaxValue : IsSet(62) ? 10 : 0,
             SnapshotGrowth = IsSet(59) && mutation == CoreMutation.None ? 0.25 : 0,
             MaxTransferLogBytes = IsSet(58) && mutation == CoreMutation.None ? (IsSet(57) ? 2000 : 50_000) : common.MaxTransferLogBytes,
+            MaxPartBytes = IsSet(56) && IsSet(55) && mutation == CoreMutation.None ? 24 : common.MaxPartBytes,
             PreVote = common.PreVote ^ (mixed && IsSet(index)),
             SnapshotEntries = haveDifferentSnapshots && IsSet(index + 40) ? 0 : common.SnapshotEntries,
             Priority = hasPriorities ? (int)(differing >> (2 * index) & 3) : 0,

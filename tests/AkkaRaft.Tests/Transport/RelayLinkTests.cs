@@ -10,7 +10,7 @@ public class RelayLinkTests
     private readonly RelayLink _link;
     private long _probes;
 
-    public RelayLinkTests() => _link = new RelayLink(TimeSpan.FromMilliseconds(150), _sent.Add, () => ++_probes);
+    public RelayLinkTests() => _link = new RelayLink(TimeSpan.FromMilliseconds(150), (message, _) => _sent.Add(message), () => ++_probes);
 
     /// <summary>Regression: reads through followers saturated the members' narrow links, and caused elections.</summary>
     [Fact]

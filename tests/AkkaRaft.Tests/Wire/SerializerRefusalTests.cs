@@ -28,6 +28,7 @@ public sealed class SerializerRefusalTests : IDisposable
     [Fact]
     public void Numbers_that_no_server_sends_are_refused()
     {
+        var twoBytes = new LogEntry(new LogIndex(1), new Term(1), new Command(1, "", new byte[2]));
         RaftMessage[] messages =
         [
             new PreVote(Node1, Node2, new Term(-1), default, default),
@@ -40,6 +41,9 @@ public sealed class SerializerRefusalTests : IDisposable
             new AppendEntries(Node1, Node2, default, default, default, [], default, -1),
             new AppendEntries(
                 Node1, Node2, default, default, default, [new LogEntry(new LogIndex(1), new Term(-1), NoOp.Instance)], default, 0),
+            new AppendEntries(Node1, Node2, default, default, default, [], default, 0) { Part = new(twoBytes, Offset: -1, TotalBytes: 9) },
+            new AppendEntries(Node1, Node2, default, default, default, [], default, 0) { Part = new(twoBytes, Offset: 8, TotalBytes: 9) },
+            new AppendEntries(Node1, Node2, default, default, default, [twoBytes], default, 0) { Part = new(twoBytes, 0, TotalBytes: 9) },
             new AppendEntriesReply(Node1, Node2, default, 0, true, new LogIndex(-1), default, default, default),
             new AppendEntriesReply(Node1, Node2, default, 0, false, default, new LogIndex(-1), default, default),
             new InstallSnapshot(Node1, Node2, default, SomeSnapshot, -1, default, 0),

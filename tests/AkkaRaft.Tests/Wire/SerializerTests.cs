@@ -157,6 +157,22 @@ public sealed class SerializerTests : IDisposable
     }
 
     [Fact]
+    public void A_part_of_an_entry_comes_back()
+    {
+        var entry = new LogEntry(new LogIndex(8), new Term(3), new Command(1, "put", new byte[] { 1, 2, 3, 4 }));
+        var append = new AppendEntries(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), [], default, 9)
+        {
+            Part = EntryPart.Of(entry, offset: 1, maxBytes: 2),
+            Position = 70_000,
+        };
+
+        var read = Assert.IsType<AppendEntries>(Assert.IsAssignableFrom<PeerMessage>(RoundTrip(Peer(append))).Message);
+
+        Assert.Empty(read.Entries);
+        Assert.Equal(append with { Entries = read.Entries }, read);
+    }
+
+    [Fact]
     public void A_part_of_a_snapshot_comes_back()
     {
         var install = new InstallSnapshot(Node1, Node2, new Term(3), SomeSnapshot, 65_536, new byte[] { 1, 2, 3 }, 9);

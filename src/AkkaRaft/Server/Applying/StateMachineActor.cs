@@ -34,7 +34,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         var settings = setup.Settings;
         _receipts = new Receipts(AnswerBudget.Of(Context.System), Self, Context.System.Scheduler, Timers);
-        var replies = new ReplyBatcher(settings, Context.Parent, _receipts);
+        var replies = new ReplyBatcher(settings, Context.Parent, Courier.Of(Context.System), _receipts);
         var served = new ServedRequests(replies, Context.Parent);
         _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer);
         _queries = new QueryScheduler(Context, Timers, setup, stateMachines, _user, replies, served, _receipts);

@@ -6,7 +6,7 @@ namespace AkkaRaft.Server;
 
 /// <summary>
 /// Compares the members' frame sizes. A node closes the connection at a frame above its own limit, so a follower with a smaller limit than
-/// its leader's never gets past the first large entry. It still answers heartbeats, and nothing else would show why it is behind.
+/// its leader's may never get past a large entry. It still answers heartbeats, and nothing else would show why it is behind.
 /// </summary>
 internal sealed class FrameSizes(RaftSettings settings, ServerContext server)
 {
@@ -41,7 +41,7 @@ internal sealed class FrameSizes(RaftSettings settings, ServerContext server)
         var (large, largeBytes) = sizes.MaxBy(size => (size.Value, size.Key == server.Protocol.Leader));
         return smallBytes == largeBytes ? null : new ServerProblem(
             ProblemKind.FrameSizesDiffer,
-            $"{SettingsChecks.FrameKey} is {smallBytes} bytes on {small}, but {largeBytes} bytes on {large}. {small} falls behind at the"
-            + $" first entry that does not fit. Set it to {largeBytes}b on {small}, and restart that server");
+            $"{SettingsChecks.FrameKey} is {smallBytes} bytes on {small}, but {largeBytes} bytes on {large}. {small} cannot receive a"
+            + $" message that does not fit. Set it to {largeBytes}b on {small}, and restart that server");
     }
 }

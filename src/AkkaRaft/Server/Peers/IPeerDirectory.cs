@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server;
 
@@ -30,7 +31,7 @@ internal interface IPeerDirectory
     /// <summary>Accepts a peer's messages from this sender's address too, because the known one may be outdated.</summary>
     void TrustAddress(ServerId id, IActorRef sender);
 
-    void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies);
+    void RecordContact(PeerMessage received, IActorRef sender);
 
     IReadOnlyList<ServerId> Unresponsive();
 

@@ -28,6 +28,7 @@ internal sealed class PeerDirectory(
     private readonly Dictionary<ServerId, Peer> _peers = [];
     private readonly AddressChoice _addresses = new();
     private readonly Associations _associations = Associations.Of(context.System, settings.LiftQuarantine);
+    private readonly Courier _courier = Courier.Of(context.System);
     private ClusterConfiguration? _known;
     private FoundServers? _found;
 
@@ -94,6 +95,10 @@ internal sealed class PeerDirectory(
         {
             interceptor.Intercept(new Transmission(settings.ServerId, id, message, target, sender));
         }
+        else if (message is ClientMessage forwarded)
+        {
+            _courier.Tell(target, forwarded, forwarded.SizeBytes(), sender);
+        }
         else
         {
             target.Tell(message, sender);
@@ -132,10 +137,16 @@ internal sealed class PeerDirectory(
     public bool RunsOnNode(ServerId id, Address node) => PeerOf(id)?.Address == node;
 
     /// <summary>Records a message from a peer, even a non-member: the entry that adds the peer may still be in flight.</summary>
-    public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
+    public void RecordContact(PeerMessage received, IActorRef sender)
     {
+        var id = received.Message.From;
         var peer = PeerOf(id) ?? AddUnknownNode(id);
-        if (peer.Watch.KeepsReporting(reportsNoReplies, server.Now))
+        if (sender.Path.Address == peer.Address)
+        {
+            _courier.NoteMember(sender.Path.Address, received.FormatOfSender);
+        }
+
+        if (peer.Watch.KeepsReporting(received.IsUnheard, server.Now))
         {
             _associations.RenewUnanswered(sender.Path.Address, settings.ReconnectAfter);
         }

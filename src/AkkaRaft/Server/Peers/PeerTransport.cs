@@ -114,7 +114,7 @@ internal sealed class PeerTransport(
             return false;
         }
 
-        directory.RecordContact(message.From, sender, peerMessage.IsUnheard);
+        directory.RecordContact(peerMessage, sender);
         FrameSizes.Record(peerMessage);
         return PassesStartCheck(peerMessage, sender);
     }

@@ -6,6 +6,7 @@ using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
@@ -33,12 +34,12 @@ internal sealed class PendingRequests
     private bool _isTickSet;
     private bool _hasReportedOverload;
 
-    public PendingRequests(ServerSetup setup, ServerContext server, IPeerDirectory directory)
+    public PendingRequests(ServerSetup setup, ServerContext server, IPeerDirectory directory, Courier courier)
     {
         _setup = setup;
         _server = server;
         _directory = directory;
-        _replies = new ReplyBatcher(setup.Settings, server.Self);
+        _replies = new ReplyBatcher(setup.Settings, server.Self, courier);
         _admission = new AdmissionControl<PendingRequest>(
             setup.Settings.Protocol.MaxUnappliedBytes, CostClassOf, OnDropped, setup.Replica?.Budget);
     }

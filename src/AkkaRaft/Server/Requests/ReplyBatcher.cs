@@ -3,12 +3,13 @@ using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
 /// <summary>Sends each client its answers in as few messages as its frame size allows. Nothing leaves before a flush.</summary>
 /// <remarks>Only the batcher that sends results needs <c>receipts</c>.</remarks>
-internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender, Receipts? receipts = null)
+internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender, Courier courier, Receipts? receipts = null)
 {
     /// <summary>A smaller result is not worth a search for an equal one.</summary>
     public const int MinSharedBytes = 4 << 10;
@@ -128,7 +129,7 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender, Rece
             Receipt = batch.Receipt,
             SharesResults = batch.SharesResults,
         };
-        client.Tell(answers, sender);
+        courier.Tell(client, answers, batch.SizeBytes, sender);
     }
 
     private sealed class Batch

@@ -34,7 +34,7 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
     // The ids and manifests of serializers of Akka.NET.
     public const int MiscSerializerId = 16;
     private const int PrimitiveSerializerId = 17;
-    private const string IdentifyManifest = "ID";
+    public const string IdentifyManifest = "ID";
     public const string IdentityManifest = "AID";
     private const string HeartbeatManifest = "RWHB";
 
