@@ -141,7 +141,7 @@ public sealed class ClusterTrace
     {
         if (message is not AppendEntriesReply { Success: true } reply)
         {
-            return message is AppendEntries { Entries.Count: 0 } or ReportMessage;
+            return message is AppendEntries { Carried.Count: 0 } or ReportMessage;
         }
 
         var link = new Link(reply.From, reply.To);

@@ -85,8 +85,8 @@ internal sealed class TraceText(PayloadCodec codec)
 
     private static string DescribePeerMessage(RaftMessage message) => message switch
     {
-        AppendEntries { Entries.Count: 0 } => $"heartbeat (term {message.Term})",
-        AppendEntries append => $"AppendEntries (term {message.Term}, {Range(append.Entries)})",
+        AppendEntries { Carried.Count: 0 } => $"heartbeat (term {message.Term})",
+        AppendEntries append => $"AppendEntries (term {message.Term}, {Range(append.Carried)})",
         AppendEntriesReply { Success: true } reply => $"AppendEntriesReply (has entry {reply.MatchIndex})",
         AppendEntriesReply reply => $"AppendEntriesReply (term {message.Term}, rejects entry {reply.RejectedIndex})",
         PreVoteReply reply => $"PreVoteReply ({Granted(reply.Granted)})",

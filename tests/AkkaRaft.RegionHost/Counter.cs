@@ -2,12 +2,14 @@ using System.Text.Json.Serialization;
 
 namespace AkkaRaft.RegionHost;
 
-[JsonDerivedType(typeof(Increment), "increment"), JsonDerivedType(typeof(Hang), "hang")]
+[JsonDerivedType(typeof(Increment), "increment"), JsonDerivedType(typeof(Hang), "hang"), JsonDerivedType(typeof(Echo), "echo")]
 public abstract record CounterCommand;
 
 public sealed record Increment : CounterCommand, IReturns<long>;
 
 public sealed record Hang : CounterCommand;
+
+public sealed record Echo(string Text) : CounterCommand, IReturns<string>;
 
 [JsonDerivedType(typeof(Count), "count")]
 public abstract record CounterQuery;
@@ -29,6 +31,11 @@ public sealed class Counter() : StateMachine<long, CounterCommand, CounterQuery>
         {
             Released.Wait();
             return (state, null);
+        }
+
+        if (command is Echo echo)
+        {
+            return (state, echo.Text);
         }
 
         if (ApplyWaitMilliseconds > 0)

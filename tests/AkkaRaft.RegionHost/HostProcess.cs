@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using AkkaRaft.Testing;
+using AkkaRaft.Testing.Machines;
 
 namespace AkkaRaft.RegionHost;
 
@@ -16,11 +17,13 @@ public sealed class HostProcess : IDisposable
 
     /// <param name="settings">How the host is started.</param>
     /// <param name="program">The assembly of another build of this program, or null for this one.</param>
-    public HostProcess(HostSettings settings, string? program = null)
+    /// <param name="machine">The machine to run it on, or null for this one.</param>
+    public HostProcess(HostSettings settings, string? program = null, TestMachine? machine = null)
     {
         Settings = settings;
         var environment = new Dictionary<string, string?> { ["AKKARAFT_CRASH_AT"] = settings.CrashAt };
-        Process = new RunningProgram("", ["dotnet", program ?? ProgramPath(), JsonSerializer.Serialize(settings)], environment, OnOutput);
+        string[] command = ["dotnet", program ?? ProgramPath(), JsonSerializer.Serialize(settings)];
+        Process = new RunningProgram("", machine?.Enter(command) ?? command, environment, OnOutput);
     }
 
     public HostSettings Settings { get; }

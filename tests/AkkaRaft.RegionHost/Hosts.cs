@@ -26,7 +26,8 @@ public static class Hosts
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var extractor = HashCodeMessageExtractor.Create(settings.Groups, _ => null);
-        string[] seeds = [.. settings.Seeds.Select(port => AddressOf(port, settings.SystemName, settings.Host))];
+        string[] seeds =
+            [.. settings.Seeds.Select((port, i) => AddressOf(port, settings.SystemName, settings.SeedHosts?[i] ?? settings.Host))];
         builder.Services.AddAkka(settings.SystemName, akka =>
         {
             akka.AddHocon(ConfigurationFactory.ParseString(settings.Hocon), HoconAddMode.Prepend)

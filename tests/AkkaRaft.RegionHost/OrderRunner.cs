@@ -54,6 +54,10 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
             case TouchAllGroups:
                 await AddToEachAsync(EntityPerGroup(), callers: 64);
                 break;
+            case EchoInGroups echo:
+                var command = new Echo(new string('x', echo.Bytes));
+                await Task.WhenAll(EntityPerGroup().Take(echo.Groups).Select(entity => Region.ProposeAsync(entity, command)));
+                break;
             case TouchAllEntities:
                 await AddToEachAsync(Enumerable.Range(0, settings.Entities).Select(number => $"{number}"), callers: 256);
                 break;

@@ -27,6 +27,9 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
     /// <summary>The name or address at which all hosts listen and reach each other.</summary>
     public string Host { get; init; } = Hosts.Loopback;
 
+    /// <summary>The address of each seed, if the hosts are on different machines.</summary>
+    public IReadOnlyList<string>? SeedHosts { get; init; }
+
     public string SystemName { get; init; } = Hosts.SystemName;
 
     /// <summary>The point at which the process kills itself, such as <c>after-write:2</c>, or null.</summary>
@@ -39,7 +42,7 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 [JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
 [JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
 [JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill")]
-[JsonDerivedType(typeof(SumCounts), "sum")]
+[JsonDerivedType(typeof(SumCounts), "sum"), JsonDerivedType(typeof(EchoInGroups), "echo")]
 public abstract record Order
 {
     public long Id { get; init; }
@@ -63,6 +66,9 @@ public sealed record SumCounts : Order;
 
 /// <summary>Sends one command to an entity of each group.</summary>
 public sealed record TouchAllGroups : Order;
+
+/// <summary>Sends one command of this size to each of the first groups, all at once. Each result is as large.</summary>
+public sealed record EchoInGroups(int Groups, int Bytes) : Order;
 
 /// <summary>Sends one command to each of the <see cref="HostSettings.Entities"/>.</summary>
 public sealed record TouchAllEntities : Order;

@@ -37,7 +37,7 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
     /// <param name="end">Where the part ends, such as an offset or a log index. It must be higher than that of the part before.</param>
     /// <param name="bytes">Its size.</param>
     /// <param name="now">Monotonic time.</param>
-    /// <param name="mayBeLate">Whether its acknowledgement also waits for a disk. Then only a quick one says something about the link.</param>
+    /// <param name="mayBeLate">Whether its acknowledgement also waits for a disk. Then only a quick one measures the link.</param>
     public void OnSent(long end, long bytes, TimeSpan now, bool mayBeLate = false)
     {
         InFlightBytes += bytes;

@@ -22,7 +22,7 @@ internal sealed class LinkWindow(SendWindow window)
     /// <summary>Whether a receipt for the last request is due.</summary>
     public bool AwaitsReceiptForLast => _asked == _sent && _received < _asked;
 
-    /// <summary>The position for a heartbeat, or 0 if no receipt is due. Each heartbeat asks again, because a receipt can be lost.</summary>
+    /// <summary>The position for a heartbeat, or 0 if no receipt is due. A receipt can be lost, so each one asks again.</summary>
     public long Position => _received < _asked ? _sent : 0;
 
     /// <summary>Records a part that is not the last one of its entry. Such a part is a heartbeat, so it gets a receipt.</summary>

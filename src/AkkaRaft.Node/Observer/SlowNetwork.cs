@@ -65,7 +65,7 @@ internal sealed class SlowNetwork(ActorSystem system, ProtocolOptions protocol) 
 
     private static (string Kind, bool Refuses) Describe(RaftMessage message) => message switch
     {
-        AppendEntries { Entries.Count: > 0 } => ("entries", false),
+        AppendEntries { Carried.Count: > 0 } => ("entries", false),
         AppendEntries => ("heartbeat", false),
         AppendEntriesReply reply => ("reply", !reply.Success),
         PreVote or RequestVote => ("vote", false),

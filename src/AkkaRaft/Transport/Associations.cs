@@ -109,7 +109,7 @@ internal sealed class Associations : IExtension
     /// <summary>Records an answer to any client of this system. On a full link, a check waits for seconds after their requests.</summary>
     public void NoteAnswer(Address node) => _echoes.AddOrUpdate(node, 1, static (_, echoes) => echoes + 1);
 
-    /// <summary>Records that a large message to or from a node is under way. The node cannot be heard until all of it has arrived.</summary>
+    /// <summary>Records that a large message to or from a node is under way. The node is silent until it has arrived.</summary>
     public void NoteTransfer(Address node, int bytes)
     {
         var until = Now + TimeSpan.FromSeconds((double)bytes / MinBytesPerSecond);

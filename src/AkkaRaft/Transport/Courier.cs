@@ -13,13 +13,13 @@ namespace AkkaRaft.Transport;
 /// nothing else while a frame is under way. Thread-safe.
 /// <para>Between members, heartbeats and their replies share the connection. So a large message goes there in parts, through a window that
 /// leaves room for them. Later messages follow it through that window, to keep their order.</para>
-/// <para>Any other connection has no heartbeats. It is enough that the client does not replace it while the message may be under way.</para>
+/// <para>Any other connection has no heartbeats. Its client only must not replace it while the message may be under way.</para>
 /// </summary>
 internal sealed class Courier : IExtension
 {
     public const string ActorName = "raft-courier";
 
-    /// <summary>A smaller message takes at most half of the silence that a client allows, even on the slowest link that it expects.</summary>
+    /// <summary>Even on the slowest link, a smaller message takes at most half of the silence that a client allows.</summary>
     private const int MinAnnouncedBytes = Associations.MinBytesPerSecond / 2;
 
     private readonly ConcurrentDictionary<Address, CourierLane> _lanes = new();

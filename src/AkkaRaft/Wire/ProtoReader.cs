@@ -159,7 +159,8 @@ internal static partial class ProtoReader
         var term = Term(received.Term);
         RaftMessage content = received switch
         {
-            { AppendEntries: { } message } => Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1), PartOf(message)),
+            { AppendEntries: { } message } =>
+                Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1), PartOf(message)),
             { InstallSnapshot: { } chunk } when Number(chunk.Offset) + chunk.Data.Length > chunk.Snapshot?.SizeBytes =>
                 throw new SerializationException($"A chunk extends past the {chunk.Snapshot.SizeBytes} bytes of its snapshot."),
             { AppendEntriesReply: { } message } => Read(message, from, to, term),

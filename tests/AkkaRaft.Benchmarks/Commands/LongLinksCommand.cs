@@ -12,7 +12,7 @@ internal static class LongLinksCommand
 {
     private const string Name = "long-links";
 
-    private static readonly string[] AllParts = ["transfers", "disk", "writes", "failover", "narrow"];
+    private static readonly string[] AllParts = ["transfers", "disk", "writes", "failover", "narrow", "large"];
 
     public static Command Create()
     {

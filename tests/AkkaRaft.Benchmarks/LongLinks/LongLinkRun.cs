@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Reports;
@@ -25,6 +26,7 @@ internal sealed class LongLinkRun(
     /// <summary>Both systems keep 5,000 entries before a snapshot, so a follower that has missed this many needs the snapshot.</summary>
     private const int SmallWrites = 7000;
 
+    private static readonly TimeSpan LargeValuesTime = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(20);
 
     public List<LinkFigure> Figures { get; } = [];
@@ -50,6 +52,7 @@ internal sealed class LongLinkRun(
         ("writes", _) => MeasureWritesAsync(system),
         ("failover", _) => MeasureFailoversAsync(system),
         ("narrow", SystemKind.AkkaRaft) => MeasureNarrowLinkAsync(system),
+        ("large", _) => MeasureLargeValuesAsync(system),
         _ => Task.CompletedTask,
     };
 
@@ -126,6 +129,60 @@ internal sealed class LongLinkRun(
         Add("At 20 Mbit/s: elections", system.Label, await cluster.TermAsync(cancellation) - term);
         Add("At 20 Mbit/s: failed writes", system.Label, writes.Failed);
         leader.MegabitsPerSecond = double.PositiveInfinity;
+    }
+
+    private async Task MeasureLargeValuesAsync(SystemUnderTest system)
+    {
+        await using var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
+        await using var store = StoreClient.Open(system.Kind, await cluster.LoadContactsAsync(cancellation), cluster.Certificates);
+        await store.SetAsync("key", [1], cancellation);
+        foreach (var (megabits, valueBytes, callers) in new[] { (10, 1_000_000, 1), (10, 1_000_000, 4), (40, 1_500_000, 1) })
+        {
+            var term = await cluster.TermAsync(cancellation);
+            LimitUplinks(megabits);
+            var rate = await PutsPerSecondAsync(store, valueBytes, callers);
+            LimitUplinks(double.PositiveInfinity);
+            await cluster.WaitUntilAppliedAsync(cancellation);
+            var measure = $"{valueBytes / Megabyte} MB at {megabits} Mbit/s, {callers} at once";
+            Add($"{measure}: puts/s", system.Label, rate);
+            Add($"{measure}: elections", system.Label, await cluster.TermAsync(cancellation) - term);
+        }
+    }
+
+    private void LimitUplinks(double megabitsPerSecond)
+    {
+        foreach (var node in Nodes)
+        {
+            node.MegabitsPerSecond = megabitsPerSecond;
+        }
+    }
+
+    /// <summary>Only a few puts fit into the time, so those that have begun are measured to their end.</summary>
+    private async Task<double> PutsPerSecondAsync(IStoreClient store, int valueBytes, int callers)
+    {
+        var value = RandomNumberGenerator.GetBytes(valueBytes);
+        var watch = Stopwatch.StartNew();
+        var puts = await Task.WhenAll(Enumerable.Range(0, callers).Select(PutAsync));
+        return puts.Sum() / watch.Elapsed.TotalSeconds;
+
+        async Task<int> PutAsync(int caller)
+        {
+            var succeeded = 0;
+            while (watch.Elapsed < LargeValuesTime)
+            {
+                try
+                {
+                    await store.SetAsync($"key{caller}", value, cancellation);
+                    succeeded++;
+                }
+                catch (Exception cause) when (StoreFailures.IsFailure(cause) && !cancellation.IsCancellationRequested)
+                {
+                    Console.WriteLine($"A put has failed: {cause.Message}");
+                }
+            }
+
+            return succeeded;
+        }
     }
 
     /// <summary>Starts a cluster, kills its last node, and writes so much that this node will need a snapshot.</summary>

@@ -92,7 +92,8 @@ internal sealed class NarrowCluster
         return Now - start;
     }
 
-    private static long BytesOf(RaftMessage message) => (message as AppendEntries)?.Carried.Sum(entry => EntryPart.DataOf(entry).Length) ?? 0;
+    private static long BytesOf(RaftMessage message) =>
+        (message as AppendEntries)?.Carried.Sum(entry => EntryPart.DataOf(entry).Length) ?? 0;
 
     private void At(TimeSpan due, Action action) => _events.Enqueue(action, (due, ++_scheduled));
 
