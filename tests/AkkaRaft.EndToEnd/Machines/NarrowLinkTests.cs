@@ -83,7 +83,7 @@ public sealed class NarrowLinkTests : IAsyncLifetime, IAsyncDisposable
             {
                 Host = machine.Ipv4,
                 SeedHosts = [.. _machines.Select(each => each.Ipv4)],
-                Hocon = "akka-raft { allow-plaintext = on, client.timeout = 60s }, akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB",
+                Hocon = "akka-raft { allow-plaintext = on, client.timeout = 60s }\nakka.remote.dot-netty.tcp.maximum-frame-size = 2MiB",
                 RegionOptions = new() { ["BalanceLeadersAfter"] = "01:00:00" },
             },
             machine: machine)).ToList();
