@@ -193,7 +193,7 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
         }
 
         var failure = new Raft.QueryFailed(RejectionReason.Overloaded, $"The query failed: {WhyFull}.", RequestDiagnostics.None);
-        waiting.Receiver.Tell(failure with { CorrelationId = answered.CorrelationId }, context.Self);
+        link.Send(failure with { CorrelationId = answered.CorrelationId }, waiting.Receiver, resultBytes: 0);
         onRejected?.Invoke();
     }
 

@@ -22,6 +22,7 @@ internal sealed class ReplyLink(Address address, IActorContext context, AnswerBu
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly AnswerAccount _account = new(budget);
+    private readonly Courier _courier = Courier.Of(context.System);
     private readonly SendWindow _window = new(MinWindowBytes, MaxWindowBytes, MaxDelay, slowStart: false);
     private readonly List<SentProbe> _probes = [];
     private long _lastProbe;
@@ -96,7 +97,7 @@ internal sealed class ReplyLink(Address address, IActorContext context, AnswerBu
 
     private void Tell(Raft.Reply reply, IActorRef receiver, int resultBytes)
     {
-        receiver.Tell(reply, context.Self);
+        _courier.Tell(receiver, reply, resultBytes, context.Self);
         _unprobedBytes += resultBytes;
         if (_unprobedBytes < BytesPerProbe)
         {
@@ -121,7 +122,7 @@ internal sealed class ReplyLink(Address address, IActorContext context, AnswerBu
     {
         _probedAt = Now;
         var nobody = ((ExtendedActorSystem)context.System).Provider.ResolveActorRef($"{address}/system/raft-probe");
-        nobody.Tell(new Identify($"{probe.Id} {address}"), context.Self);
+        _courier.Tell(nobody, new Identify($"{probe.Id} {address}"), sizeBytes: 0, context.Self);
     }
 
     private sealed record SentProbe(string Id, long Number);
