@@ -194,6 +194,12 @@ public sealed class TestNetwork : IInterceptor
             return delays;
         }
 
+        // A spec tells a heartbeat by its lack of entries, so a part of a large entry must not look like one.
+        if (message is AppendEntries { Part: not null } part)
+        {
+            message = part with { Entries = part.Carried };
+        }
+
         _captured.Enqueue(message);
         if (_captured.Count > MaxCaptured)
         {

@@ -21,6 +21,20 @@ public sealed class NetworkTests() : RaftTestKit(config: "akka.test.single-expec
     }
 
     [Fact]
+    public async Task A_rule_for_entries_also_matches_the_parts_of_a_large_one()
+    {
+        var leader = await AwaitLeader();
+        var follower = Servers.First(server => server != leader);
+        await AwaitConvergence();
+
+        Network.Drop<AppendEntries>(to: follower, when: append => append.Entries.Count > 0);
+        await AwaitAnswer(Propose(leader, new string('x', 100_000)));
+        await Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Empty(Applied(follower));
+    }
+
+    [Fact]
     public async Task A_cut_in_one_direction_leaves_the_other_open()
     {
         var leader = await AwaitLeader();
