@@ -38,19 +38,24 @@ internal sealed class ResponseRoom(LocalMember member, HttpContext http) : IResp
 
     private AnswerReader Reader => EtcdConnection.Of(http)!.Reader;
 
-    public StoreError? Reserve(KeysSize size)
+    public bool TryReserve(KeysSize size)
     {
         if (size.OwnBytes >= LargeBytes && !IsReserved)
         {
-            if (BytesOf(size) > MaxOwnBytes || size.MessageBytes >= Array.MaxLength)
-            {
-                return StoreErrors.ResponseExceedsMemory;
-            }
-
             Request(size);
         }
 
-        return IsWaiting ? StoreErrors.TooManyRequests : null;
+        return !IsWaiting;
+    }
+
+    public StoreError? Reserve(KeysSize size)
+    {
+        if (size.OwnBytes >= LargeBytes && (BytesOf(size) > MaxOwnBytes || size.MessageBytes >= Array.MaxLength))
+        {
+            return StoreErrors.ResponseExceedsMemory;
+        }
+
+        return TryReserve(size) ? null : StoreErrors.TooManyRequests;
     }
 
     /// <summary>Reserves room for a response that has been built, however little memory it has of its own.</summary>
@@ -90,8 +95,12 @@ internal sealed class ResponseRoom(LocalMember member, HttpContext http) : IResp
         return false;
     }
 
-    /// <summary>Records that the client has taken a part of the response, and how large the next one is.</summary>
-    public void OnProgress(long nextBytes = 0) => Budget.OnProgress(Reader, nextBytes);
+    /// <summary>Records that the client has taken all earlier parts of the response, and how large the next one is.</summary>
+    public void OnProgress(long nextBytes = 0)
+    {
+        Budget.OnProgress(Reader, nextBytes);
+        _claim?.IsBuilding = false;
+    }
 
     public void Release()
     {
@@ -115,7 +124,13 @@ internal sealed class ResponseRoom(LocalMember member, HttpContext http) : IResp
 
     private AnswerClaim NewClaim(KeysSize size, Action? onGranted)
     {
-        _claim = new AnswerClaim(Reader, BytesOf(size)) { Shared = size.Shared, OnGranted = onGranted, OnEvicted = Abort };
+        _claim = new AnswerClaim(Reader, BytesOf(size))
+        {
+            Shared = size.Shared,
+            IsBuilding = true,
+            OnGranted = onGranted,
+            OnEvicted = Abort,
+        };
         return _claim;
     }
 

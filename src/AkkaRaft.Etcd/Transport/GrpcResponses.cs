@@ -32,6 +32,7 @@ internal sealed class GrpcResponses(IServerStreamWriter<IMessage> responses, Ser
 
     protected override async Task WriteLargeAsync(IMessage response, int size, ResponseRoom room)
     {
+        room.OnProgress();
         await call.GetHttpContext().Response.StartAsync();
         var header = new byte[HeaderBytes];
         BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(sizeof(byte)), size);

@@ -249,9 +249,8 @@ internal sealed class LocalClient : IDisposable
     {
         var selected = RangeReader.Select(keys, range);
         var all = default(KeysSize).With(selected.Records, range.KeysOnly);
-        var parts = 1 + (all.MessageBytes / MaxPartBytes);
-        var listBytes = all.Count * Unsafe.SizeOf<KeyRecord>();
-        var held = new KeysSize(all.Count / parts, listBytes + (all.CopiedBytes / parts), all.SharedBytes / parts, all.FirstShared);
+        var part = all.Times(Math.Min(1, MaxPartBytes / (1.0 + all.MessageBytes)));
+        var held = part with { CopiedBytes = part.CopiedBytes + (all.Count * Unsafe.SizeOf<KeyRecord>()) };
         return room?.Reserve(held) ?? (object)selected;
     }
 
@@ -302,21 +301,19 @@ internal sealed class LocalClient : IDisposable
     private async Task<object> ScanAsync(Caller caller, IMessage request, Func<object> read)
     {
         var clock = RaftClient.System.Scheduler;
-        var deadline = clock.HighResMonotonicClock + caller.Timeout;
-        while (caller.Room is not { IsWaiting: true } room || await room.WaitAsync(WaitFor(TimeLeft())).ConfigureAwait(false))
+        var deadline = Deadlines.AtServer(clock.HighResMonotonicClock, caller.Timeout);
+        if (caller.Room is not { IsWaiting: true })
         {
-            var outcome = await _scans.RunAsync(caller with { Timeout = TimeLeft() }, request.CalculateSize(), read).ConfigureAwait(false);
+            var outcome = await _scans.RunAsync(caller, request.CalculateSize(), read).ConfigureAwait(false);
             if (caller.Room is not { IsWaiting: true })
             {
                 return outcome ?? StoreErrors.TooManyRequests;
             }
         }
 
-        return StoreErrors.TooManyRequests;
-
-        TimeSpan TimeLeft() => ClientRequest.TimeUntil(deadline, clock.HighResMonotonicClock);
-
-        static TimeSpan WaitFor(TimeSpan timeLeft) => Deadlines.AtServer(TimeSpan.Zero, timeLeft);
+        // The read has had its turn. In the queue once more, it would keep its room unused.
+        var hasRoom = await caller.Room.WaitAsync(ClientRequest.TimeUntil(deadline, clock.HighResMonotonicClock)).ConfigureAwait(false);
+        return hasRoom ? await Task.Run(read).ConfigureAwait(false) : StoreErrors.TooManyRequests;
     }
 
     /// <summary>

@@ -60,22 +60,23 @@ internal sealed class LocalWatch : IDisposable
             var first = _watcher.NextRevision;
             _watcher.Read(keys, events);
             var isWithinFirstRevision = _watcher.Skip > 0 && _watcher.NextRevision == first;
-            if (isWithinFirstRevision)
+            if (!isWithinFirstRevision)
             {
-                continue;
+                UnreadPartialRevision(events);
             }
 
-            UnreadPartialRevision(events);
-            room.Reserve(default(KeysSize).With(events));
-            if (room.IsWaiting)
+            if (!room.IsReserved && !room.TryReserve(ExpectedSizeOf(events, keys)))
             {
                 _watcher.SkipTo(events[0].Kv.ModRevision);
                 events.Clear();
                 return new WatchProgress(WatchOutcome.NoRoom, keys.Revision);
             }
 
-            WaitOrWake(store.State);
-            return new WatchProgress(WatchOutcome.Read, keys.Revision);
+            if (!isWithinFirstRevision)
+            {
+                WaitOrWake(store.State);
+                return new WatchProgress(WatchOutcome.Read, keys.Revision);
+            }
         }
     }
 
@@ -83,6 +84,19 @@ internal sealed class LocalWatch : IDisposable
     {
         using var scope = _local.Enter(out var store);
         store.State.Watchers.Remove(_watcher);
+    }
+
+    /// <summary>Takes the rest of a large revision to be like its start, so that a watch without room need not read all of it.</summary>
+    private KeysSize ExpectedSizeOf(List<Event> events, VersionedKeys keys)
+    {
+        var size = default(KeysSize).With(events);
+        if (_watcher.Skip == 0)
+        {
+            return size;
+        }
+
+        var changes = keys.FirstChangeFrom(_watcher.NextRevision + 1) - keys.FirstChangeFrom(_watcher.NextRevision);
+        return size.Times((double)changes / _watcher.Skip);
     }
 
     /// <summary>Leaves a partly read revision to the next read, because etcd never splits one across responses.</summary>

@@ -8,7 +8,12 @@ internal interface IResponseRoom
     /// <summary>Whether the last reservation has found no room, and waits for it.</summary>
     bool IsWaiting { get; }
 
-    /// <summary>Reserves room for a response, or returns why it cannot be built now. Small responses always pass.</summary>
+    bool IsReserved { get; }
+
+    /// <summary>Reserves room for a response of any size. Returns false if it has to wait. Small responses always pass.</summary>
+    bool TryReserve(KeysSize size);
+
+    /// <summary>Reserves room for a response, or returns why it cannot be built, now or at all.</summary>
     StoreError? Reserve(KeysSize size);
 
     /// <summary>Waits until the last reservation has its room, so that a second attempt passes. Returns false if it gives up.</summary>

@@ -16,6 +16,9 @@ internal readonly record struct KeysSize(long Count, long CopiedBytes, long Shar
 
     public SharedBytes? Shared => SharedBytes > 0 ? new SharedBytes(FirstShared, SharedBytes) : null;
 
+    public KeysSize Times(double factor) =>
+        new((long)(Count * factor), (long)(CopiedBytes * factor), (long)(SharedBytes * factor), FirstShared);
+
     public KeysSize With(IEnumerable<KeyRecord> records, bool keysOnly) =>
         records.Aggregate(this, (size, record) => size.With(record.Key.Length, keysOnly ? default : record.ValueMemory));
 

@@ -107,6 +107,17 @@ public sealed class AnswerBudgetTests : RaftTestKit
     }
 
     [Fact]
+    public async Task An_answer_that_the_server_is_slow_to_build_keeps_its_room()
+    {
+        Request("slow to build", new AnswerReader(), 800).IsBuilding = true;
+        Request("waiting", new AnswerReader(), 800);
+
+        await Advance(2 * AnswerBudget.MaxStall);
+
+        Assert.Empty(_evicted);
+    }
+
+    [Fact]
     public async Task A_reader_whose_unread_answers_hold_up_only_its_own_has_a_minute()
     {
         var reader = new AnswerReader();

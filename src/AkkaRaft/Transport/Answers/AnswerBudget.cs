@@ -231,7 +231,7 @@ internal sealed class AnswerBudget(long capacityBytes, IScheduler scheduler) : I
             var stalled = _holders.Where(reader => isShort
                 ? now - reader.ExpectedAt >= MaxStall
                 : now - reader.ExpectedAt >= MaxOwnStall && reader.Turn is not null);
-            evicted = [.. stalled.SelectMany(reader => reader.Granted)];
+            evicted = [.. stalled.SelectMany(reader => reader.Granted).Where(claim => !claim.IsBuilding)];
             evicted.ForEach(Free);
             granted = GrantWaiting();
             _isCheckSet = false;

@@ -14,6 +14,9 @@ internal sealed class AnswerClaim(AnswerReader reader, long bytes)
     /// <summary>The memory that the answer has in common with others, or null.</summary>
     public SharedBytes? Shared { get; init; }
 
+    /// <summary>Whether the server has yet to send any of the answer. Its reader is not to blame for that time.</summary>
+    public bool IsBuilding { get; set; }
+
     /// <summary>Runs when the claim's wait is over.</summary>
     public Action? OnGranted { get; init; }
 
