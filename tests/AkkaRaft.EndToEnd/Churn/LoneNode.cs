@@ -14,7 +14,6 @@ namespace AkkaRaft.EndToEnd.Churn;
 /// <summary>A process with a cluster of one node, in the heap of a 540 MiB container, and its passing clients.</summary>
 internal sealed class LoneNode : IAsyncDisposable
 {
-    private const long ContainerBytes = 540 << 20;
     private const string Entity = "party";
 
     private readonly Deployment _kind;
@@ -51,11 +50,8 @@ internal sealed class LoneNode : IAsyncDisposable
     /// <summary>Only AkkaRaft's own transport answers under another name.</summary>
     private bool HasOwnTransport => _kind is Deployment.Program or Deployment.HostWithTls;
 
-    public static Dictionary<string, string> EnvironmentFor(ProcessProbe probe) => new(probe.Variables)
-    {
-        ["DOTNET_GCTotalPhysicalMemory"] = $"{ContainerBytes:x}",
-        ["DOTNET_GCHeapHardLimit"] = $"{ContainerBytes * 3 / 4:x}",
-    };
+    public static Dictionary<string, string> EnvironmentFor(ProcessProbe probe) =>
+        probe.Variables.Concat(MemoryLimit.EnvironmentOf(MemoryLimit.SmallContainer)).ToDictionary();
 
     public Task<Footprint> MeasureAsync() => _probe.MeasureAsync(_program?.ProcessId(0) ?? _host!.Id);
 

@@ -20,8 +20,6 @@ internal sealed class Stubs(string url) : IDisposable
         MaxReceiveMessageSize = null,
     });
 
-    public CallInvoker Calls => _channel.CreateCallInvoker();
-
     public KV.KVClient Kv => new(_channel);
 
     public Lease.LeaseClient Leases => new(_channel);

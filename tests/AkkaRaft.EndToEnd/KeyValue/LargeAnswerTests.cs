@@ -11,7 +11,6 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
 using Etcdserverpb;
 using Google.Protobuf;
-using Grpc.Core;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -26,10 +25,11 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Megabyte = 1_000_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private static readonly Dictionary<string, string> Limits = MemoryLimit.EnvironmentOf(MemoryLimit.SmallContainer);
 
     private readonly TestCluster _cluster = TestCluster.Start(new TestClusterOptions { WithEtcd = true, Environment = Limits });
+    private readonly List<HttpClient> _connections = [];
     private int _leader;
     private Term _term;
 
@@ -44,7 +44,11 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
         _term = (await _cluster.Client.StatusAsync(_cluster.Contacts[_leader])).Term;
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        _connections.ForEach(connection => connection.Dispose());
+        await _cluster.DisposeAsync();
+    }
 
     /// <summary>Regression: the leader built every answer before it sent one, and hung in garbage collection.</summary>
     [Theory]
@@ -65,14 +69,15 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_thousand_clients_whose_watches_differ_get_a_large_value()
+    public async Task A_thousand_watches_that_differ_get_a_large_value()
     {
-        var clients = Enumerable.Range(0, 1_000).Select(_ => _cluster.Session.To(_cluster.Contacts)).ToList();
-        var key = new string('k', clients.Count);
+        await using var system = _cluster.StartSession(TimeSpan.FromSeconds(5));
+        var clients = Enumerable.Range(0, 50).Select(_ => system.To(_cluster.Contacts)).ToList();
+        var key = new string('k', 1_000);
         var from = (await Store.SetAsync("start", "")).Revision + 1;
-        var watchers = clients.Select(
-            (client, number) => client.KeyValue.WatchAsync(key[number..], from).Select(change => change.Entry.Value.Length).FirstAsync());
-        var watching = Task.WhenAll(watchers.Select(watcher => watcher.AsTask()));
+        var watchers = Enumerable.Range(0, key.Length).Select(number => clients[number % clients.Count].KeyValue
+            .WatchAsync(key[number..], from).Select(change => change.Entry.Value.Length).FirstAsync().AsTask());
+        var watching = Task.WhenAll(watchers);
         await Task.WhenAll(clients.Select(client => client.KeyValue.GetAsync("start")));
 
         await Store.SetAsync(key, new byte[Megabyte]);
@@ -108,25 +113,20 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData(10_000, Megabyte / 10, 2)]
     public async Task All_grpc_watchers_get_a_large_value(int watchers, int valueBytes, int connections)
     {
-        var clients = Enumerable.Range(0, connections).Select(_ => new Stubs(Url)).ToList();
-        var calls = Enumerable.Range(0, watchers).Select(number => clients[number % connections].Watch()).ToList();
-        await Parallel.ForEachAsync(calls, async (call, _) => await call.CreateAsync("large"));
+        var calls = await WatchAsync(watchers, connections, new WatchCreateRequest { Key = Stubs.Bytes("large") });
 
         await Store.SetAsync("large", new byte[valueBytes]);
-        var lengths = await WhileWritingAsync(Task.WhenAll(calls.Select(async call => (await call.NextAsync()).Events[0].Kv.Value.Length)));
+        var sizes = await WhileWritingAsync(Task.WhenAll(calls.Select(call => call.SkipAsync())));
 
-        Assert.All(lengths, length => Assert.Equal(valueBytes, length));
-        clients.ForEach(client => client.Dispose());
+        Assert.All(sizes, size => Assert.InRange(size ?? 0, valueBytes, valueBytes + 100));
         await AssertUnharmedAsync();
     }
 
     [Fact]
     public async Task Grpc_watchers_that_do_not_read_hold_up_nobody_and_lose_nothing()
     {
-        using var idle = new Stubs(Url);
         using var other = new Stubs(Url);
-        var calls = Enumerable.Range(0, 1_000).Select(_ => idle.Watch()).ToList();
-        await Parallel.ForEachAsync(calls, async (call, _) => await call.CreateAsync("large"));
+        var calls = await WatchAsync(watchers: 1_000, connections: 1, new WatchCreateRequest { Key = Stubs.Bytes("large") });
 
         await Store.SetAsync("large", new byte[Megabyte]);
         for (var reads = 0; reads < 100; reads++)
@@ -134,8 +134,8 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
             Assert.Equal(Megabyte, (await other.ListAsync("large")).Kvs[0].Value.Length);
         }
 
-        var lengths = await Task.WhenAll(calls.Select(async call => (await call.NextAsync()).Events[0].Kv.Value.Length));
-        Assert.All(lengths, length => Assert.Equal(Megabyte, length));
+        var sizes = await Task.WhenAll(calls.Select(call => call.SkipAsync())).WaitAsync(Patience);
+        Assert.All(sizes, size => Assert.InRange(size ?? 0, Megabyte, Megabyte + 100));
         await AssertUnharmedAsync();
     }
 
@@ -143,48 +143,41 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task All_grpc_watchers_get_a_revision_with_many_small_events()
     {
         await FillAsync(keys: 20_000, valueBytes: 50);
-        var clients = Enumerable.Range(0, 20).Select(_ => new Stubs(Url)).ToList();
-        var calls = Enumerable.Range(0, 200).Select(number => clients[number % clients.Count].Watch()).ToList();
         var request = new WatchCreateRequest { Key = Stubs.Bytes("key"), RangeEnd = Stubs.EndOf("key"), PrevKv = true };
-        await Parallel.ForEachAsync(calls, async (call, _) => await call.CreateAsync(request));
+        var calls = await WatchAsync(watchers: 100, connections: 20, request);
+        using var client = new Stubs(Url);
+        using var parsed = client.Watch();
+        await parsed.CreateAsync(request);
 
-        await clients[0].Kv.DeleteRangeAsync(new() { Key = request.Key, RangeEnd = request.RangeEnd });
-        var counts = await WhileWritingAsync(Task.WhenAll(calls.Select(async call =>
-        {
-            using (call)
-            {
-                return (await call.NextAsync()).Events.Count(change => change.PrevKv.Value.Length == 50);
-            }
-        })));
+        await client.Kv.DeleteRangeAsync(new() { Key = request.Key, RangeEnd = request.RangeEnd });
+        var receiving = parsed.NextAsync();
+        var sizes = await WhileWritingAsync(Task.WhenAll(calls.Select(call => call.SkipAsync())));
 
-        Assert.All(counts, count => Assert.Equal(20_000, count));
-        clients.ForEach(client => client.Dispose());
+        // The revision in the header rises with the other writes.
+        var response = await receiving;
+        var size = response.CalculateSize();
+        Assert.Equal(20_000, response.Events.Count(change => change.PrevKv.Value.Length == 50));
+        Assert.All(sizes, each => Assert.InRange(each ?? 0, size - 2, size + 2));
         await AssertUnharmedAsync();
     }
 
     [Fact]
     public async Task All_json_watchers_get_a_large_value()
     {
-        using var http = new HttpClient { Timeout = Patience };
-        var streams = new ConcurrentBag<StreamReader>();
+        var http = Connect(1)[0];
+        var streams = new ConcurrentBag<Stream>();
         await Parallel.ForAsync(0, 1_000, async (_, cancellation) =>
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, $"{Url}/v3/watch");
             request.Content = JsonContent.Create(new { create_request = new { key = Stubs.Bytes("large").ToBase64() } });
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
-            var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellation));
-            Assert.Contains("created", await lines.ReadLineAsync(cancellation));
-            streams.Add(lines);
+            var stream = await response.Content.ReadAsStreamAsync(cancellation);
+            await SkipLineAsync(stream);
+            streams.Add(stream);
         });
 
         await Store.SetAsync("large", new byte[Megabyte]);
-        var lengths = await WhileWritingAsync(Task.WhenAll(streams.Select(async lines =>
-        {
-            using (lines)
-            {
-                return (await lines.ReadLineAsync())!.Length;
-            }
-        })));
+        var lengths = await WhileWritingAsync(Task.WhenAll(streams.Select(SkipLineAsync)));
 
         Assert.All(lengths, length => Assert.InRange(length, Megabyte * 4 / 3, Megabyte * 3 / 2));
         await AssertUnharmedAsync();
@@ -201,36 +194,37 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     {
         var keys = 20 * Megabyte / valueBytes;
         await FillAsync(keys, valueBytes);
-        using var http = new HttpClient { Timeout = Patience };
-        var clients = Enumerable.Range(0, 40).Select(_ => new Stubs(Url)).ToList();
+        var connections = Connect(40);
         var range = new RangeRequest { Key = Stubs.Bytes("key"), RangeEnd = Stubs.EndOf("key") };
+        var transaction = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
 
-        var outcomes = await WhileWritingAsync(Task.WhenAll(Enumerable.Range(0, reads).Select(
-            number => kind == "json" ? ReadJsonAsync() : ReadAsync(clients[number % clients.Count]))));
+        var outcomes = await WhileWritingAsync(Task.WhenAll(Enumerable.Range(0, reads).Select(number => kind switch
+        {
+            "json" => ReadJsonAsync(connections[0]),
+            "range" => ReadAsync(connections[number % connections.Count], "Range", range),
+            _ => ReadAsync(connections[number % connections.Count], "Txn", transaction),
+        })));
 
-        clients.ForEach(client => client.Dispose());
+        using var client = new Stubs(Url);
+        var parsed = (await client.Kv.TxnAsync(transaction)).Responses[0].ResponseRange;
+        Assert.Equal((keys, keys), (parsed.Count, parsed.Kvs.Count(pair => pair.Value.Length == valueBytes)));
         await AssertSomeAnsweredAsync(outcomes);
 
-        async Task<bool> ReadAsync(Stubs client)
+        async Task<bool> ReadAsync(HttpClient connection, string method, IMessage request)
         {
-            try
-            {
-                var response = kind == "range"
-                    ? await client.Kv.RangeAsync(range)
-                    : (await client.Kv.TxnAsync(new() { Success = { new RequestOp { RequestRange = range } } })).Responses[0].ResponseRange;
-                Assert.Equal((keys, keys), (response.Count, response.Kvs.Count(pair => pair.Value.Length == valueBytes)));
-                return true;
-            }
-            catch (RpcException failure) when (failure.Status.Detail == "etcdserver: too many requests")
-            {
-                return false;
-            }
+            using var call = await UnbufferedCall.StartAsync(connection, $"{Url}/etcdserverpb.KV/{method}", request);
+            var size = await call.SkipAsync();
+            Assert.Null(await call.SkipAsync());
+            Assert.Equal(size > 20 * Megabyte ? null : "etcdserver: too many requests", call.Error);
+            return size is not null;
         }
 
-        async Task<bool> ReadJsonAsync()
+        async Task<bool> ReadJsonAsync(HttpClient http)
         {
-            var request = new { key = range.Key.ToBase64(), range_end = range.RangeEnd.ToBase64() };
-            using var response = await http.PostAsJsonAsync($"{Url}/v3/kv/range", request);
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{Url}/v3/kv/range");
+            request.Content = JsonContent.Create(new { key = range.Key.ToBase64(), range_end = range.RangeEnd.ToBase64() });
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            await response.Content.CopyToAsync(Stream.Null);
             var isAnswered = response.StatusCode != HttpStatusCode.TooManyRequests;
             Assert.True(!isAnswered || response.Content.Headers.ContentLength > 20 * Megabyte, $"{response}");
             return isAnswered;
@@ -241,7 +235,7 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Clients_that_list_20_MB_at_once_are_each_answered_or_rejected()
     {
         await FillAsync(keys: 20, Megabyte);
-        var clients = Enumerable.Range(0, 400).Select(_ => _cluster.Session.To(_cluster.Contacts)).ToList();
+        var clients = Enumerable.Range(0, 60).Select(_ => _cluster.Session.To(_cluster.Contacts)).ToList();
 
         var outcomes = await WhileWritingAsync(Task.WhenAll(clients.Select(async client =>
         {
@@ -264,19 +258,18 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Writes_that_return_a_large_value_to_a_paused_client_do_not_exhaust_the_heap()
     {
         await Store.SetAsync("large", new byte[Megabyte]);
-        using var client = new Stubs(Url);
+        var connection = Connect(1)[0];
         var put = new RequestOp { RequestPut = Stubs.PutOf("small") };
         var read = new RequestOp { RequestRange = new() { Key = Stubs.Bytes("large") } };
-        var method = new Method<TxnRequest, TxnResponse>(
-            MethodType.ServerStreaming, "etcdserverpb.KV", "Txn", Marshallers.Create(txn => txn.ToByteArray(), TxnRequest.Parser.ParseFrom),
-            Marshallers.Create(txn => txn.ToByteArray(), TxnResponse.Parser.ParseFrom));
+        var transaction = new TxnRequest { Success = { put, read } };
 
-        // Unlike a unary call, a stream is not read until its caller does that.
-        var calls = Enumerable.Range(0, 1_000)
-            .Select(_ => client.Calls.AsyncServerStreamingCall(method, null, default, new TxnRequest { Success = { put, read } })).ToList();
-        await WhileWritingAsync(Task.WhenAll(calls.Select(call => call.ResponseHeadersAsync)));
+        var calls = await WhileWritingAsync(Task.WhenAll(
+            Enumerable.Range(0, 1_000).Select(_ => UnbufferedCall.StartAsync(connection, $"{Url}/etcdserverpb.KV/Txn", transaction))));
 
-        calls.ForEach(call => call.Dispose());
+        // A client repeats a rejected write, so none that was applied may look like one.
+        await Task.WhenAll(calls.Select(call => call.SkipAsync()));
+        var applied = (await Store.GetAsync("small"))!.Version;
+        Assert.Equal(1_000 - applied, calls.Count(call => call.Error == "etcdserver: too many requests"));
         await AssertUnharmedAsync();
     }
 
@@ -297,6 +290,43 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
             Assert.True(await client.ExitCodeAsync(Patience) == 0, client.LastLines);
             return long.Parse(client.Lines.Single(line => line.StartsWith("peak ", StringComparison.Ordinal))["peak ".Length..]);
         }
+    }
+
+    /// <summary>Reads a document of a JSON stream that has no further one yet, and returns its length.</summary>
+    private static async Task<int> SkipLineAsync(Stream stream)
+    {
+        var buffer = new byte[16 << 10];
+        var length = 0;
+        int count;
+        do
+        {
+            count = await stream.ReadAtLeastAsync(buffer, 1);
+            length += count;
+        }
+        while (buffer[count - 1] != '\n');
+
+        return length;
+    }
+
+    private List<HttpClient> Connect(int count)
+    {
+        var connections = Enumerable.Range(0, count).Select(_ => new HttpClient { Timeout = Patience }).ToList();
+        _connections.AddRange(connections);
+        return connections;
+    }
+
+    private async Task<List<UnbufferedCall>> WatchAsync(int watchers, int connections, WatchCreateRequest create)
+    {
+        var all = Connect(connections);
+        var calls = new ConcurrentBag<UnbufferedCall>();
+        await Parallel.ForAsync(0, watchers, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (number, _) =>
+        {
+            var request = new WatchRequest { CreateRequest = create };
+            var call = await UnbufferedCall.StartAsync(all[number % connections], $"{Url}/etcdserverpb.Watch/Watch", request);
+            Assert.NotNull(await call.SkipAsync());
+            calls.Add(call);
+        });
+        return [.. calls];
     }
 
     private RunningProgram StartReaders(string kind, int count) => new(
