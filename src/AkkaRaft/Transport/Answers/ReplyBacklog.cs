@@ -33,6 +33,7 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
     /// <summary>How many waiting replies have each result. Those to equal queries have the same array.</summary>
     private readonly Dictionary<ReadOnlyMemory<byte>, int> _results = [];
     private long _resultBytes;
+    private bool _isCheckSoon;
 
     private TimeSpan Now => context.System.Scheduler.MonotonicClock;
 
@@ -77,9 +78,9 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
         line.Replies.Enqueue(waiting);
         Count(line, waiting, 1);
         link.RequestTurn(line.Replies.Peek().Result.Length);
-        if (line.Replies.Count == 1)
+        if (!_isCheckSoon)
         {
-            timers.StartSingleTimer(nameof(CheckBacklog), new CheckBacklog(), CheckInterval);
+            ScheduleCheck();
         }
     }
 
@@ -120,10 +121,7 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
             _links.TrimExcess();
         }
 
-        if (_links.Count > 0)
-        {
-            timers.StartSingleTimer(nameof(CheckBacklog), new CheckBacklog(), _lines.Count > 0 ? CheckInterval : Memory);
-        }
+        ScheduleCheck();
     }
 
     /// <summary>Answers all that waits, because the owner stops.</summary>
@@ -142,6 +140,15 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
         Raft.Committed { Result: Payload result } => result.Data,
         _ => default,
     };
+
+    private void ScheduleCheck()
+    {
+        _isCheckSoon = _lines.Count > 0;
+        if (_links.Count > 0)
+        {
+            timers.StartSingleTimer(nameof(CheckBacklog), new CheckBacklog(), _isCheckSoon ? CheckInterval : Memory);
+        }
+    }
 
     private void SendWaiting(ReplyLink link)
     {
@@ -229,7 +236,7 @@ internal sealed class ReplyBacklog(IActorContext context, ITimerScheduler timers
             _links.Add(address, link);
             if (_links.Count == 1)
             {
-                timers.StartSingleTimer(nameof(CheckBacklog), new CheckBacklog(), Memory);
+                ScheduleCheck();
             }
         }
 
