@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 
-/// <summary>A gRPC call with one request, which only counts the bytes of its responses. Thousands of them fit into the test's heap.</summary>
+/// <summary>A gRPC call with one request, which only counts the bytes of its responses. So thousands fit into the test's heap.</summary>
 internal sealed class UnbufferedCall(HttpResponseMessage response, Stream body) : IDisposable
 {
     private const int HeaderBytes = 5;
@@ -15,7 +15,7 @@ internal sealed class UnbufferedCall(HttpResponseMessage response, Stream body) 
     public string? Error => response.TrailingHeaders.Concat(response.Headers)
         .Where(header => header.Key == "grpc-message").Select(header => Uri.UnescapeDataString(header.Value.Single())).SingleOrDefault();
 
-    /// <summary>Returns when the headers of the response have arrived. Nothing more is read until <see cref="SkipAsync"/> is called.</summary>
+    /// <summary>Returns when the headers of the response have arrived. Only <see cref="SkipAsync"/> reads further.</summary>
     public static async Task<UnbufferedCall> StartAsync(HttpClient connection, string url, IMessage message)
     {
         var frame = new byte[HeaderBytes + message.CalculateSize()];

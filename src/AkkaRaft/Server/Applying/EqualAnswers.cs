@@ -16,7 +16,8 @@ internal sealed class EqualAnswers(PayloadCodec codec)
     private readonly Dictionary<Command, ResultAnswer> _answers = [];
     private long _sizeBytes;
 
-    public ResultAnswer? Find(RepeatableQuery query) => _answers.Count > 0 && KeyOf(query) is { } key ? _answers.GetValueOrDefault(key) : null;
+    public ResultAnswer? Find(RepeatableQuery query) =>
+        _answers.Count > 0 && KeyOf(query) is { } key ? _answers.GetValueOrDefault(key) : null;
 
     public void Add(RepeatableQuery query, Answer answer)
     {

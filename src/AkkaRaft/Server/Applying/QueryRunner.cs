@@ -29,7 +29,7 @@ internal sealed class QueryRunner(
 
     private TimeSpan Now => clock.HighResMonotonicClock;
 
-    /// <summary>Runs a new query. Returns false if it has to wait for room for its result. Call <see cref="EndBatch"/> afterwards.</summary>
+    /// <summary>Runs a new query. Returns false if its result must wait for room. Call <see cref="EndBatch"/> afterwards.</summary>
     public bool Serve(PendingRequest query)
     {
         try
@@ -131,7 +131,7 @@ internal sealed class QueryRunner(
         return false;
     }
 
-    /// <summary>Runs a query, and sends its answer or lets it block. If its result finds no room, returns the size of that result.</summary>
+    /// <summary>Runs a query, and sends its answer or lets it block. Returns the size of a result that finds no room.</summary>
     private int? Send(RepeatableQuery query, ResultCause cause)
     {
         var outcome = _equal.Find(query) ?? RunAndRemember(query);

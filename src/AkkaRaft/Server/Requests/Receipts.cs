@@ -43,7 +43,8 @@ internal sealed class Receipts(AnswerBudget budget, IActorRef self, ITimeProvide
     }
 
     /// <summary>Waits for room for a client's next result. The actor then gets a <see cref="TurnGranted"/>.</summary>
-    public void RequestTurn(IActorRef client, int bytes) => AccountOf(client).RequestTurn(bytes, () => self.Tell(new TurnGranted(client), self));
+    public void RequestTurn(IActorRef client, int bytes) =>
+        AccountOf(client).RequestTurn(bytes, () => self.Tell(new TurnGranted(client), self));
 
     /// <inheritdoc cref="AnswerAccount.EndTurn" />
     public void EndTurn(IActorRef client) => _clients.GetValueOrDefault(client)?.Account.EndTurn();

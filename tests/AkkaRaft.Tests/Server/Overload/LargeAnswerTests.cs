@@ -5,7 +5,7 @@ using AkkaRaft.Transport;
 
 namespace AkkaRaft.Tests.Server.Overload;
 
-/// <summary>Large results wait for room in the budget of answers. A query names its result's size, and blocks until the first write.</summary>
+/// <summary>Large results wait for room in the budget of answers. A query names its result's size, and waits for a write.</summary>
 public sealed class LargeAnswerTests : RaftTestKit
 {
     private const long Large = 100_000;
