@@ -198,6 +198,9 @@ internal sealed class ServerState
     /// <summary>Sends a message once the term, the vote and the entries up to <paramref name="acknowledged"/> are durable.</summary>
     public void Post(RaftMessage message, LogIndex acknowledged = default) => Writes.SendWhenDurable(message, acknowledged);
 
+    /// <summary>In a region: whether the link to a peer's node is up.</summary>
+    public bool IsLinkedTo(ServerId peer) => Links.Linked.Contains(peer);
+
     public void SetTermAndVote(Term term, ServerId? vote)
     {
         if (term > Term.CurrentTerm)

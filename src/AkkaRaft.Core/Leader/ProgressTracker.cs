@@ -118,7 +118,7 @@ internal sealed class ProgressTracker : IFollowerNeeds
     /// In a region: whether a follower's receipt may only be late, because other groups fill the link to its node. That link is up, but
     /// the follower itself may be down. So this does not last.
     /// </summary>
-    private bool MayWaitForOtherGroups(ServerId id) => _state.Links.Linked.Contains(id)
+    private bool MayWaitForOtherGroups(ServerId id) => _state.IsLinkedTo(id)
         && Of(id) is { Link.Position: > 0 } peer && _state.Now - peer.Contact.Last < _state.Options.MaxWriteStall;
 
     /// <summary>The leader writes its log while it replicates, so only its durable entries count (dissertation, section 10.2.1).</summary>
