@@ -154,6 +154,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     [Fact]
     public async Task An_answer_to_any_client_shows_that_the_connection_works()
     {
+        _here.Settings.InjectTopLevelFallback(Raft.DefaultConfig);
         var settings = RaftClientSettings.From(Raft.ClientConfig);
         var client = _here.ActorOf(actor => actor.Receive<Address>((node, context) =>
         {
