@@ -195,12 +195,13 @@ public sealed class EtcdGateTests
         const int size = 1_000_000;
         await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key", size)) is null);
 
-        var ranges = Enumerable.Range(0, 64).Select(_ => RangeAsync()).ToList();
+        // Their documents exceed the largest budget of answers. Those that wait for it are rejected when their time is up.
+        var ranges = Enumerable.Range(0, 160).Select(_ => RangeAsync()).ToList();
 
         using var first = await await Task.WhenAny(ranges);
         release.Set();
         Assert.Equal(HttpStatusCode.TooManyRequests, first.StatusCode);
-        Assert.InRange((await Task.WhenAll(ranges)).Count(range => range.IsSuccessStatusCode), 32, 63);
+        Assert.InRange((await Task.WhenAll(ranges)).Count(range => range.IsSuccessStatusCode), 32, 159);
         using var later = await RangeAsync();
         Assert.Contains(Convert.ToBase64String(new byte[size]), await later.Content.ReadAsStringAsync());
         await app.StopAsync();
