@@ -71,7 +71,10 @@ public sealed class CurrentEtcdTests : IDisposable
         var read = etcd.Kv.RangeAsync(new() { Key = Bytes("a") }, new Metadata { { "hasleader", "true" } }).ResponseAsync;
         using var notReady = await _http.GetAsync("/readyz");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, notReady.StatusCode);
+
+        // Two restarted nodes would wait for the third, longer than a connection is held.
         cluster.StartNode(1);
+        cluster.StartNode(2);
 
         await read.WaitAsync(CallTimeout);
         await cluster.WaitForEtcdAsync(0);
