@@ -14,10 +14,10 @@ public sealed class SlowDiskTests(ITestOutputHelper output)
     private static readonly TimeSpan Sync = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Regression: each write waited for the ten syncs of RocksDB's checkpoint, and up to 64 for the next segment.</summary>
-    /// <remarks>The events of all actors fit into one command. With more, a write also waits for its turn in the client.</remarks>
     [Theory]
     [InlineData(1, 700 * 1024, 3)]
     [InlineData(16, 15 * 1024, 1)]
+    [InlineData(16, 48 * 1024, 1)]
     public async Task No_write_takes_more_than_four_syncs_while_the_servers_take_snapshots(int actors, int eventBytes, int snapshots)
     {
         Assert.Null(SlowSyncs.WhyUnavailable());
@@ -36,7 +36,7 @@ public sealed class SlowDiskTests(ITestOutputHelper output)
         await done.CancelAsync();
         var syncs = (await writing).Max() / Sync;
         output.WriteLine($"The longest write took {syncs:f1} syncs.");
-        Assert.InRange(Math.Round(syncs), 1, 4);
+        Assert.InRange(syncs, 1, 4);
     }
 
     [Fact]
