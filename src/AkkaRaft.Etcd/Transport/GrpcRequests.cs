@@ -10,7 +10,7 @@ namespace AkkaRaft.Etcd.Transport;
 internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessage> requests, ServerCallContext call)
 {
     /// <summary>A message begins with one byte of flags and its length.</summary>
-    private const int HeaderBytes = sizeof(byte) + sizeof(uint);
+    public const int HeaderBytes = sizeof(byte) + sizeof(uint);
 
     private const byte CompressedFlag = 1;
 

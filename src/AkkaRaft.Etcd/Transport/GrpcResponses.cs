@@ -15,9 +15,6 @@ namespace AkkaRaft.Etcd.Transport;
 /// </summary>
 internal sealed class GrpcResponses(IServerStreamWriter<IMessage> responses, ServerCallContext call) : ResponseWriter
 {
-    /// <summary>A message begins with one byte of flags and its length.</summary>
-    private const int HeaderBytes = sizeof(byte) + sizeof(uint);
-
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
     private int _unflushedBytes;
@@ -34,7 +31,7 @@ internal sealed class GrpcResponses(IServerStreamWriter<IMessage> responses, Ser
     {
         room.OnProgress();
         await call.GetHttpContext().Response.StartAsync();
-        var header = new byte[HeaderBytes];
+        var header = new byte[GrpcRequests.HeaderBytes];
         BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(sizeof(byte)), size);
         Body.Write(header);
         await WriteAsync(response, size, room);
