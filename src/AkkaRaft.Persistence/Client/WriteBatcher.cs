@@ -146,7 +146,7 @@ internal sealed class WriteBatcher(StoreClient store)
         List<Waiting> batch = [];
         long bytes = 0;
 
-        // Several large writes at once would hold up the heartbeats on a narrow link.
+        // Several large writes at once would share a narrow link, and each of them could time out.
         var isNeeded = _senders == 1 || (_waitingBytes > StoreLimits.PageBytes && _waiting.Peek().StoredBytes <= StoreLimits.PageBytes);
         while (isNeeded && _waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= StoreLimits.PageBytes))
         {

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Churn;
 
-/// <summary>The ways to run a node, as far as they differ in their transport or in what they keep for a client.</summary>
+/// <summary>The kinds of node. They differ in their transport, or in what they keep for a client.</summary>
 public enum Deployment
 {
     Program,
