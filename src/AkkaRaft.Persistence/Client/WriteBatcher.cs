@@ -4,8 +4,8 @@ using AkkaRaft.Persistence.Store;
 namespace AkkaRaft.Persistence.Client;
 
 /// <summary>
-/// Sends one command at a time, with all the writes that have arrived meanwhile. A command costs far more than an event in it. Only full
-/// commands do not wait for each other. Thread-safe.
+/// Sends one command at a time, with all the writes that have arrived meanwhile. A command costs far more than an event in it. Full
+/// commands do not wait for each other, and none waits long for a slow one. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Each persistence id has at most one open write, so commands may commit in any order. Continuations run on the completing thread, which
@@ -25,10 +25,16 @@ internal sealed class WriteBatcher(StoreClient store)
     /// <summary>The longest wait for a fuller batch. It is about the time of one command in the benchmark.</summary>
     private static readonly TimeSpan MaxGatherTime = TimeSpan.FromMilliseconds(4);
 
+    /// <summary>A write that waited for the whole of a slower command would feel each pause of the servers' disks twice.</summary>
+    public static readonly TimeSpan SlowCommand = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _gate = new();
     private readonly Queue<Waiting> _waiting = [];
     private long _waitingBytes;
     private int _senders;
+
+    /// <summary>The senders whose command has taken longer than <see cref="SlowCommand"/>.</summary>
+    private int _slowSenders;
 
     /// <summary>Completes when <see cref="_expected"/> writes are waiting.</summary>
     private TaskCompletionSource? _gathered;
@@ -58,7 +64,12 @@ internal sealed class WriteBatcher(StoreClient store)
         _waiting.Enqueue(waiting);
         _waitingBytes += waiting.StoredBytes;
         gathered = _waiting.Count >= _expected ? _gathered : null;
-        if (_senders == 0 || (_senders < MaxSenders && _waitingBytes > StoreLimits.PageBytes))
+        return TryAddSender();
+    }
+
+    private bool TryAddSender()
+    {
+        if (_senders < MaxSenders && (_senders == _slowSenders || _waitingBytes > StoreLimits.PageBytes))
         {
             _senders++;
             return true;
@@ -111,7 +122,7 @@ internal sealed class WriteBatcher(StoreClient store)
     private async Task SendAsync(List<Waiting> batch)
     {
         var writes = new Proto.Writes { Items = { batch.Select(waiting => waiting.Write) } };
-        var reply = await store.ProposeAsync(new Proto.Command { Writes = writes }).ConfigureAwait(false);
+        var reply = await ProposeAsync(new Proto.Command { Writes = writes }).ConfigureAwait(false);
         LastFailure = null;
         foreach (var conflict in reply.Conflicts)
         {
@@ -124,6 +135,39 @@ internal sealed class WriteBatcher(StoreClient store)
 
         // After a timeout, the next command takes the writes that have arrived so far.
         await gathered.WaitAsync(MaxGatherTime, store.Raft.TimeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<Proto.Reply> ProposeAsync(Proto.Command command)
+    {
+        var proposing = store.ProposeAsync(command);
+        await ((Task)proposing.WaitAsync(SlowCommand, store.Raft.TimeProvider)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (proposing.IsCompleted)
+        {
+            return await proposing.ConfigureAwait(false);
+        }
+
+        if (MarkSlow())
+        {
+            _ = SendAllAsync();
+        }
+
+        try
+        {
+            return await proposing.ConfigureAwait(false);
+        }
+        finally
+        {
+            using var scope = _gate.EnterScope();
+            _slowSenders--;
+        }
+    }
+
+    /// <summary>Returns whether the caller must start a further sender.</summary>
+    private bool MarkSlow()
+    {
+        using var scope = _gate.EnterScope();
+        _slowSenders++;
+        return TryAddSender();
     }
 
     /// <summary>
@@ -146,8 +190,10 @@ internal sealed class WriteBatcher(StoreClient store)
         List<Waiting> batch = [];
         long bytes = 0;
 
+        var isDue = _senders - _slowSenders == 1 || _waitingBytes > StoreLimits.PageBytes;
+
         // Several large writes at once would share a narrow link, and each of them could time out.
-        var isNeeded = _senders == 1 || (_waitingBytes > StoreLimits.PageBytes && _waiting.Peek().StoredBytes <= StoreLimits.PageBytes);
+        var isNeeded = _senders == 1 || (isDue && _waiting.TryPeek(out var first) && first.StoredBytes <= StoreLimits.PageBytes);
         while (isNeeded && _waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= StoreLimits.PageBytes))
         {
             batch.Add(_waiting.Dequeue());

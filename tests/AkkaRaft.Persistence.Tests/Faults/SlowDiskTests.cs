@@ -24,6 +24,9 @@ public sealed class SlowDiskTests(ITestOutputHelper output)
         await using var store = new StoreProcesses { HasSmallHeaps = true };
         await store.StartAllAsync();
         var writers = await Task.WhenAll(Enumerable.Range(0, actors).Select(id => Writer.WithAsync(store.System, $"{id}", "first")));
+
+        // The first large writes compile their path, which takes about a second under strace.
+        await Task.WhenAll(writers.Select(writer => writer.PersistAsync(new byte[eventBytes])));
         await using var slow = await SlowSyncs.StartAsync(store.ProcessIds, Sync);
         using var done = new CancellationTokenSource();
 

@@ -24,6 +24,30 @@ public sealed class SlowStoreTests() : RaftTestKit(stateMachine: RaftPersistence
     }
 
     [Fact]
+    public async Task A_small_write_does_not_wait_for_the_answer_to_a_slow_command()
+    {
+        await SlowDownAsync();
+        await Await(WriteAsync(new WriteBatcher(Store), id: 0, bytes: 1));
+        var start = UtcNow;
+
+        await Await(Task.WhenAll(Writes(new WriteBatcher(Store), first: 1, count: 2, bytes: 1)));
+
+        Assert.InRange(UtcNow - start, RoundTrip + WriteBatcher.SlowCommand, 1.5 * RoundTrip);
+    }
+
+    [Fact]
+    public async Task A_large_write_waits_for_the_answer_to_a_slow_command()
+    {
+        await SlowDownAsync();
+        await Await(WriteAsync(new WriteBatcher(Store), id: 0, bytes: 1));
+        var start = UtcNow;
+
+        await Await(Task.WhenAll(Writes(new WriteBatcher(Store), first: 1, count: 2, bytes: StoreLimits.PageBytes + 1)));
+
+        Assert.InRange(UtcNow - start, 2 * RoundTrip, 3 * RoundTrip);
+    }
+
+    [Fact]
     public async Task A_write_that_has_waited_too_long_fails_with_the_reason_and_is_never_stored()
     {
         await SlowDownAsync();
@@ -68,14 +92,15 @@ public sealed class SlowStoreTests() : RaftTestKit(stateMachine: RaftPersistence
     }
 
     /// <summary>Starts writes of which only one fits into a command.</summary>
-    private static List<Task> FullWrites(WriteBatcher batcher, int count)
+    private static List<Task> FullWrites(WriteBatcher batcher, int count) => Writes(batcher, first: 0, count, StoreLimits.PageBytes / 2);
+
+    private static List<Task> Writes(WriteBatcher batcher, int first, int count, int bytes) =>
+        [.. Enumerable.Range(first, count).Select(id => WriteAsync(batcher, id, bytes))];
+
+    private static Task WriteAsync(WriteBatcher batcher, int id, int bytes)
     {
-        var payload = new Proto.Payload { Data = ByteString.CopyFrom(new byte[StoreLimits.PageBytes / 2]) };
-        var @event = new Proto.Event { SequenceNr = 1, Payload = payload };
-        var writes =
-            from id in Enumerable.Range(0, count)
-            select new Proto.Write { PersistenceId = $"{id}", First = 1, Last = 1, Events = { @event } };
-        return [.. writes.Select(batcher.WriteAsync)];
+        var @event = new Proto.Event { SequenceNr = 1, Payload = new Proto.Payload { Data = ByteString.CopyFrom(new byte[bytes]) } };
+        return batcher.WriteAsync(new Proto.Write { PersistenceId = $"{id}", First = 1, Last = 1, Events = { @event } });
     }
 
     private Task SaveAsync(string id, byte[] bytes) => Store.SaveSnapshotAsync(
