@@ -11,8 +11,8 @@ namespace AkkaRaft.EndToEnd.Churn;
 public sealed class GoneClientsTests(ITestOutputHelper output)
 {
     private const int Clients = 10_000;
-    private const int FirstClients = 16;
-    private const int FirstAsks = 64;
+    private const int SteadyClients = 16;
+    private const int SteadyAsks = 256;
     private const int RealClients = 3;
     private const double Tolerance = 1.1;
 
@@ -39,10 +39,9 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
         await using var fresh = new LoneNode(kind, tls);
         await using var used = new LoneNode(kind, tls);
 
-        // The first clients load code, and fill what all share. DotNetty takes 16 MiB for each of its threads. Akka.Remote caches the last
-        // 1,024 paths, and each Ask has a new one.
+        // The first clients load code, and fill what all share. DotNetty takes 16 MiB for each of its threads.
         await Task.WhenAll(fresh.PassSystemAsync(), used.PassSystemAsync());
-        await Task.WhenAll(fresh.PassOnWireAsync(FirstClients, FirstAsks), used.PassOnWireAsync(FirstClients, FirstAsks));
+        await Task.WhenAll(fresh.PassOnWireAsync(SteadyClients, SteadyAsks), used.PassOnWireAsync(SteadyClients, SteadyAsks));
         output.WriteLine($"{kind} after its first clients: {await used.MeasureAsync()}");
         for (var client = 0; client < RealClients; client++)
         {
@@ -53,6 +52,11 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
         await used.PassOnWireAsync(Clients);
 
         var waited = Stopwatch.StartNew();
+        output.WriteLine($"{kind} after {Clients} more: {await used.MeasureAsync()}");
+
+        // Each thread of Akka.Remote caches its last 1,024 paths. They take up to 0.6 MB more if each has another address, so both nodes
+        // end with the same clients.
+        await Task.WhenAll(fresh.PassOnWireAsync(SteadyClients, SteadyAsks), used.PassOnWireAsync(SteadyClients, SteadyAsks));
         var before = await Task.WhenAll(fresh.MeasureAsync(), used.MeasureAsync());
         while (true)
         {
