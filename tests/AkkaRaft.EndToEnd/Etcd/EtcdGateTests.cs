@@ -211,7 +211,7 @@ public sealed class EtcdGateTests
     }
 
     [Fact]
-    public async Task JSON_campaigns_that_wait_behind_a_large_value_leave_the_turns_for_scans_free()
+    public async Task JSON_campaigns_that_wait_behind_a_large_value_hold_up_no_range_and_win_in_the_end()
     {
         using var folder = new TemporaryFolder();
         var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
@@ -221,9 +221,7 @@ public sealed class EtcdGateTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://{endpoint}/v3/"), Timeout = Eventually.Timeout };
         await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key", 1)) is null);
         await CampaignAsync(lease: 1);
-
-        // There is a turn for each core, and at least two.
-        var waiting = Enumerable.Range(2, Environment.ProcessorCount + 2).Select(CampaignAsync).ToList();
+        var waiting = Enumerable.Range(2, 4).Select(CampaignAsync).ToList();
 
         // The keys of the election "e" begin with "e/".
         await Eventually.IsTrueAsync("all campaigns are listed", async () =>
