@@ -67,6 +67,9 @@ internal sealed class Link
     /// </summary>
     public void CompareAgain() => _explained = null;
 
+    /// <summary>Counts another message as a sign of life. Only a heartbeat brings the link up.</summary>
+    public void OnTraffic(TimeSpan now) => HeardAt = IsUp ? now : HeardAt;
+
     public void Postpone(TimeSpan pause) => HeardAt += pause;
 
     public void Close()

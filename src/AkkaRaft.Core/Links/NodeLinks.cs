@@ -58,6 +58,9 @@ internal sealed class NodeLinks(ProtocolOptions options)
     public IReadOnlyList<GroupInput> OnHeartbeat(ServerId from, LinkHeartbeat heartbeat, TimeSpan now) =>
         LinkTo(from).OnHeartbeat(heartbeat, now, _standings.ContainsKey);
 
+    /// <summary>Keeps a link up. Only for a process without replicas, because a follower relies on the claims in heartbeats.</summary>
+    public void OnTraffic(ServerId from, TimeSpan now) => LinkTo(from).OnTraffic(now);
+
     /// <summary>Takes a link down without waiting for its timeout, because the connection has closed.</summary>
     public void OnDisconnected(ServerId node) => LinkTo(node).Close();
 

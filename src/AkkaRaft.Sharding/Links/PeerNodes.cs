@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
@@ -204,6 +205,19 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         }
 
         return inputs;
+    }
+
+    /// <summary>
+    /// Keeps a proxy's link up while large answers arrive, because the node's heartbeats wait behind them. Small ones do not count: a node
+    /// that <see cref="IsSilent"/> still sends those.
+    /// </summary>
+    public void OnAnswers(Proto.Envelope envelope)
+    {
+        if (envelope.Items.CalculateSize() >= SendWindow.NarrowLinkBytes && Find(new NodeId(envelope.From)) is { IsUp: true } peer)
+        {
+            peer.Watch.RecordContact();
+            Links.OnTraffic(peer.Id.Name, Now);
+        }
     }
 
     public void OnConnectionEnded(Address address)

@@ -91,6 +91,7 @@ internal sealed class ProxyActor : LinkActor
                 Adopt(MapFormat.Read(map));
                 break;
             case { Items: not null } when IsForHere(envelope, Client.Map):
+                Peers.OnAnswers(envelope);
                 DeliverAll(envelope);
                 break;
         }
