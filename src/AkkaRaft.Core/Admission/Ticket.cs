@@ -54,9 +54,9 @@ internal sealed class Ticket<T>(T request)
 
     /// <summary>Ends a request that was served, and resizes its window. Only the first call after its start has an effect.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="answerBytes">The size of its answer.</param>
+    /// <param name="answerBytes">The size of its answer. Null if its result is missing, and counts like the last ones.</param>
     /// <param name="queueDelay">How long it has waited in its server's queue.</param>
-    public void Complete(TimeSpan now, int answerBytes = 0, TimeSpan queueDelay = default) =>
+    public void Complete(TimeSpan now, int? answerBytes = 0, TimeSpan queueDelay = default) =>
         Window?.Complete(this, now, answerBytes, queueDelay);
 
     /// <summary>Shrinks the window, because the server has dropped the request. Release the ticket when the request ends.</summary>

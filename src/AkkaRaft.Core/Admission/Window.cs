@@ -79,11 +79,11 @@ internal sealed class Window<T>
         }
     }
 
-    public void Complete(Ticket<T> ticket, TimeSpan now, int answerBytes, TimeSpan queueDelay)
+    public void Complete(Ticket<T> ticket, TimeSpan now, int? answerBytes, TimeSpan queueDelay)
     {
         Release(ticket);
         ticket.Window = null;
-        _delivered = _delivered.With(ticket.SizeBytes, answerBytes);
+        _delivered = _delivered.With(ticket.SizeBytes, answerBytes ?? _bytesPerAnswer);
 
         var roundTrip = now - ticket.ArrivedAt - ticket.Waited;
         Latency = roundTrip > queueDelay ? roundTrip - queueDelay : TimeSpan.Zero;
@@ -114,7 +114,7 @@ internal sealed class Window<T>
 /// <summary>The requests that a window has delivered, and their sizes.</summary>
 internal readonly record struct Delivered(long Requests, long RequestBytes, long AnswerBytes)
 {
-    public Delivered With(int requestBytes, int answerBytes) => new(Requests + 1, RequestBytes + requestBytes, AnswerBytes + answerBytes);
+    public Delivered With(int requestBytes, long answerBytes) => new(Requests + 1, RequestBytes + requestBytes, AnswerBytes + answerBytes);
 
     public Delivered Since(Delivered earlier) =>
         new(Requests - earlier.Requests, RequestBytes - earlier.RequestBytes, AnswerBytes - earlier.AnswerBytes);

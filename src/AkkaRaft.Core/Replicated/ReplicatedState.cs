@@ -15,11 +15,12 @@ internal sealed class ReplicatedState<TAnswer>
 {
     private readonly IStateMachineCode<TAnswer> _code;
     private readonly long _eventRetentionBytes;
+    private readonly ResultCache<TAnswer>? _results;
 
     /// <summary>The entries that were skipped, until the entry with that decision is applied too.</summary>
     private readonly SortedSet<LogIndex> _skipped = [];
 
-    private SessionTable<TAnswer> _sessions = new();
+    private SessionTable<TAnswer> _sessions;
     private TimeSpan _stateMachineTime;
     private LogIndex _lastCommand;
     private LogIndex _lastCompared;
@@ -38,8 +39,11 @@ internal sealed class ReplicatedState<TAnswer>
     /// <summary>Creates the state before the first entry.</summary>
     /// <param name="code">The user's state machine.</param>
     /// <param name="eventRetentionBytes">How many bytes of events to keep for subscribers.</param>
-    public ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes)
+    /// <param name="results">Holds the sessions' large results. Without it, all are kept.</param>
+    public ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes, ResultCache<TAnswer>? results = null)
     {
+        _results = results;
+        _sessions = new SessionTable<TAnswer>(results);
         _code = code;
         _eventRetentionBytes = eventRetentionBytes;
         Context = new CommandContext(ContextCapture.Empty, eventRetentionBytes);
@@ -126,7 +130,8 @@ internal sealed class ReplicatedState<TAnswer>
     {
         _code.RequireVersion(capture.StateMachineVersion);
         UseVersion(capture.StateMachineVersion);
-        _sessions = new SessionTable<TAnswer>(capture.Sessions);
+        _sessions.Release();
+        _sessions = new SessionTable<TAnswer>(capture.Sessions, _results);
         _stateMachineTime = capture.StateMachineTime;
         _skipped.Clear();
         _skipped.UnionWith(capture.Skipped);
@@ -144,6 +149,9 @@ internal sealed class ReplicatedState<TAnswer>
         LastApplied = capture.LastIncludedIndex;
         RestoredAt = capture.LastIncludedIndex;
     }
+
+    /// <inheritdoc cref="SessionTable{TAnswer}.Release" />
+    public void ReleaseResults() => _sessions.Release();
 
     /// <summary>Applies the next entry. Returns null if that succeeds.</summary>
     internal EntryFailure? TryApply(LogEntry entry, object? request, out Outcome<TAnswer> outcome)

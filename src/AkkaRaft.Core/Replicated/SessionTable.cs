@@ -5,25 +5,27 @@ namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
 /// The replicated client sessions (dissertation, section 6.3). Each command is applied once, and its answer is cached until the client
-/// acknowledges it. Only log entries change the table, so all servers have the same table at the same index.
+/// acknowledges it. Only log entries change the table, so all servers have the same table at the same index, except for the large
+/// results that their <see cref="ResultCache{TAnswer}"/> has dropped.
 /// </summary>
-internal sealed class SessionTable<TAnswer>
+/// <param name="cache">Holds the large results. Without it, all are kept.</param>
+internal sealed class SessionTable<TAnswer>(ResultCache<TAnswer>? cache = null)
 {
     private readonly Dictionary<SessionId, Session> _sessions = [];
     private SessionDeadlines _deadlines;
 
-    /// <summary>Creates an empty table at replicated time zero.</summary>
-    public SessionTable()
-    {
-    }
-
     /// <summary>Restores a table from the result of <see cref="Capture"/>.</summary>
-    public SessionTable(SessionsCapture<TAnswer> sessions)
+    public SessionTable(SessionsCapture<TAnswer> sessions, ResultCache<TAnswer>? cache = null)
+        : this(cache)
     {
         ReplicatedTime = sessions.ReplicatedTime;
         foreach (var (id, timeout, idleSince, acknowledged, answers) in sessions.Sessions)
         {
-            _sessions.Add(id, new Session(id, timeout, new(answers), acknowledged) { IdleSince = idleSince });
+            _sessions.Add(id, new Session(id, timeout, new(cache), acknowledged) { IdleSince = idleSince });
+            foreach (var (sequence, answer) in answers)
+            {
+                _sessions[id].Answers.Add(sequence, answer);
+            }
         }
 
         FindDeadlines();
@@ -48,15 +50,31 @@ internal sealed class SessionTable<TAnswer>
     {
         if (_sessions.Count >= SessionLimits.MaxSessions)
         {
-            _sessions.Remove(_sessions.Values.MinBy(session => (session.IdleSince ?? TimeSpan.MaxValue, session.Id))!.Id);
+            Close(_sessions.Values.MinBy(session => (session.IdleSince ?? TimeSpan.MaxValue, session.Id))!.Id);
         }
 
-        _sessions[sessionId] = new Session(sessionId, timeout, []);
+        Close(sessionId);
+        _sessions.Add(sessionId, new Session(sessionId, timeout, new(cache)));
         _deadlines = _deadlines.WithActive(timeout);
     }
 
     /// <summary>Closes a session, if it is open.</summary>
-    public void Close(SessionId sessionId) => _sessions.Remove(sessionId);
+    public void Close(SessionId sessionId)
+    {
+        if (_sessions.Remove(sessionId, out var session))
+        {
+            session.Answers.Release();
+        }
+    }
+
+    /// <summary>Frees the room of the large results. Call this when the table is replaced, or when its server stops.</summary>
+    public void Release()
+    {
+        foreach (var session in _sessions.Values)
+        {
+            session.Answers.Release();
+        }
+    }
 
     /// <summary>
     /// Advances replicated time and expires idle sessions. A session's idle period starts at the first TimeEntry after its last command, so
@@ -74,7 +92,7 @@ internal sealed class SessionTable<TAnswer>
             session.IdleSince ??= ReplicatedTime - idle;
             if (ReplicatedTime - session.IdleSince > session.Timeout)
             {
-                _sessions.Remove(session.Id);
+                Close(session.Id);
             }
         }
 
@@ -106,7 +124,7 @@ internal sealed class SessionTable<TAnswer>
             return SessionVerdict.Forgotten;
         }
 
-        if (session.Answers.TryGetValue(command.Sequence, out answer))
+        if (session.Answers.TryGet(command.Sequence, out answer))
         {
             return SessionVerdict.Answered;
         }
@@ -115,7 +133,7 @@ internal sealed class SessionTable<TAnswer>
     }
 
     /// <summary>Caches the answer to a command that was just applied.</summary>
-    public void Keep(SessionCommand command, TAnswer answer) => _sessions[command.SessionId].OwnAnswers().Add(command.Sequence, answer);
+    public void Keep(SessionCommand command, TAnswer answer) => _sessions[command.SessionId].Answers.Add(command.Sequence, answer);
 
     /// <summary>Returns an immutable view of the table. This is cheap, because answers are copied on write.</summary>
     public SessionsCapture<TAnswer> Capture() =>
@@ -133,13 +151,8 @@ internal sealed class SessionTable<TAnswer>
     }
 
     /// <summary>An open session, with the answers that its client may still ask for.</summary>
-    private sealed class Session(SessionId id, TimeSpan timeout, Dictionary<long, TAnswer> answers, long acknowledged = 0)
+    private sealed class Session(SessionId id, TimeSpan timeout, SessionAnswers<TAnswer> answers, long acknowledged = 0)
     {
-        private Dictionary<long, TAnswer> _answers = answers;
-
-        // Copy on write: a capture refers to the same dictionary.
-        private bool _areShared;
-
         public SessionId Id => id;
 
         public TimeSpan Timeout => timeout;
@@ -149,36 +162,21 @@ internal sealed class SessionTable<TAnswer>
 
         public long Acknowledged { get; private set; } = acknowledged;
 
-        public IReadOnlyDictionary<long, TAnswer> Answers => _answers;
+        public SessionAnswers<TAnswer> Answers => answers;
 
         public void Acknowledge(long upTo)
         {
             // Limit the loop, because a client can acknowledge far more than is cached.
             var last = Math.Min(upTo, Acknowledged + SessionLimits.MaxUnacknowledged);
-            for (var sequence = Acknowledged + 1; sequence <= last && _answers.Count > 0; sequence++)
+            for (var sequence = Acknowledged + 1; sequence <= last && answers.Count > 0; sequence++)
             {
-                OwnAnswers().Remove(sequence);
+                answers.Remove(sequence);
             }
 
             Acknowledged = Math.Max(Acknowledged, upTo);
         }
 
-        public Dictionary<long, TAnswer> OwnAnswers()
-        {
-            if (_areShared)
-            {
-                _answers = new Dictionary<long, TAnswer>(_answers);
-                _areShared = false;
-            }
-
-            return _answers;
-        }
-
-        public SessionCapture<TAnswer> Capture()
-        {
-            _areShared = true;
-            return new(Id, Timeout, IdleSince, Acknowledged, _answers);
-        }
+        public SessionCapture<TAnswer> Capture() => new(Id, Timeout, IdleSince, Acknowledged, answers.Capture());
     }
 }
 

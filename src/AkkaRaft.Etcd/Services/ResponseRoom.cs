@@ -65,17 +65,16 @@ internal sealed class ResponseRoom(LocalMember member, HttpContext http) : IResp
         _granted = Budget.Request(NewClaim(size, granted.SetResult)) ? null : granted;
     }
 
-    /// <summary>Counts a response that has its own memory already, so that waiting would free none.</summary>
-    /// <returns>False if it must be dropped, because such responses have piled up far beyond the budget.</returns>
+    /// <inheritdoc cref="AnswerBudget.TryForce" />
     public bool TryForce(KeysSize size)
     {
-        if (Budget.UsedBytes >= 2 * Budget.CapacityBytes)
+        if (Budget.TryForce(NewClaim(size, onGranted: null)))
         {
-            return false;
+            return true;
         }
 
-        Budget.Force(NewClaim(size, onGranted: null));
-        return true;
+        Release();
+        return false;
     }
 
     public async Task<bool> WaitAsync(TimeSpan timeout)

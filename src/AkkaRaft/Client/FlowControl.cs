@@ -46,7 +46,8 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
     {
         if (answer is ResultAnswer or NoResultAnswer or WaitingAnswer)
         {
-            ticket?.Complete(now, answer.SizeBytes, answer.QueueDelay);
+            // If a dropped result counted as a small one, the window would grow, and more would be dropped.
+            ticket?.Complete(now, answer is NoResultAnswer ? null : answer.SizeBytes, answer.QueueDelay);
         }
         else if (answer is FailureAnswer { IsShed: true })
         {

@@ -18,14 +18,15 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     private readonly IStateMachineObserver? _observer;
     private readonly TableState _tables;
 
-    public UserStateMachine(RaftSettings settings, StateMachineFactory stateMachines, IStateMachineObserver? observer)
+    public UserStateMachine(
+        RaftSettings settings, StateMachineFactory stateMachines, IStateMachineObserver? observer, ResultCache<Answer>? results = null)
     {
         _settings = settings;
         _stateMachines = stateMachines;
         _observer = observer;
         _tables = new TableState(NewRows(settings)) { IsEarly = () => State!.Configuration.Format < ClusterFormat.ExactValues };
         observer?.OnStarting(stateMachines);
-        State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes)
+        State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes, results)
         {
             OnPublished = observer is null ? null : observer.OnPublished,
             OnTimerEntry = OnTimerEntry,

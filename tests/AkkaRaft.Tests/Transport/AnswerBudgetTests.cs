@@ -26,6 +26,17 @@ public sealed class AnswerBudgetTests : RaftTestKit
     }
 
     [Fact]
+    public void One_reader_of_results_gets_half_of_the_overdraft_and_another_still_gets_its_own()
+    {
+        var greedy = new AnswerReader();
+
+        var forced = Enumerable.Range(0, 100).Count(_ => _budget.TryForce(new AnswerClaim(greedy, 100)));
+
+        Assert.Equal(48, forced);
+        Assert.True(_budget.TryForce(new AnswerClaim(new AnswerReader(), 100)));
+    }
+
+    [Fact]
     public void Readers_take_turns_when_the_budget_is_used()
     {
         var blockers = Fill();

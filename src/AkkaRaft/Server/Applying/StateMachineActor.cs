@@ -36,7 +36,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _receipts = new Receipts(AnswerBudget.Of(Context.System), Self, Context.System.Scheduler, Timers);
         var replies = new ReplyBatcher(settings, Context.Parent, Courier.Of(Context.System), _receipts);
         var served = new ServedRequests(replies, Context.Parent);
-        _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer);
+        _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer, KeptResults.Of(Context.System));
         _queries = new QueryScheduler(Context, Timers, setup, stateMachines, _user, replies, served, _receipts);
         _capturer = new SnapshotCapturer(_user, Context.Parent);
         _restorer = new SnapshotRestorer(settings, stateMachines, setup.Background);
@@ -87,6 +87,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _restorer.Stop();
         _entries.Stop();
         _receipts.Stop();
+        _user.State.ReleaseResults();
 
         // The rows stay open until each backup has closed its view.
         _user.Dispose();

@@ -16,7 +16,7 @@ internal sealed class Receipts(AnswerBudget budget, IActorRef self, ITimeProvide
     private readonly Dictionary<IActorRef, Client> _clients = [];
     private long _lastNumber;
 
-    /// <summary>Reserves room for a result, and returns the number of the receipt that frees it. Returns null if it must wait.</summary>
+    /// <summary>Reserves room for a result, and returns the number of the receipt that frees it. Returns null if there is none.</summary>
     public long? Reserve(IActorRef client, int bytes, ResultCause cause)
     {
         // The client of a blocking query may have gone while it waited. Such clients must not fill the whole budget.
@@ -26,13 +26,9 @@ internal sealed class Receipts(AnswerBudget budget, IActorRef self, ITimeProvide
         }
 
         var number = NextNumber();
-        if (cause == ResultCause.Command)
-        {
-            AccountOf(client).Reserve(number, bytes);
-            return number;
-        }
-
-        return AccountOf(client).TryReserve(number, bytes) ? number : null;
+        var account = AccountOf(client);
+        var hasRoom = cause == ResultCause.Command ? account.TryForce(number, bytes) : account.TryReserve(number, bytes);
+        return hasRoom ? number : null;
     }
 
     /// <summary>Returns the number for a further receipt.</summary>

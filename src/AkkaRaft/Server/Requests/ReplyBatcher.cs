@@ -32,9 +32,20 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender, Cour
 
     public long History { get; set; }
 
-    public void Add(PendingRequest request, Answer answer) => TryAdd(request, answer, ResultCause.Command);
+    /// <summary>Adds an answer that cannot wait. A large result is dropped if far too many are on their way.</summary>
+    public void Add(PendingRequest request, Answer answer)
+    {
+        if (!TryAdd(request, answer, ResultCause.Command))
+        {
+            const string why = "its result was dropped, because too many large results wait for their clients";
 
-    /// <summary>Adds an answer. Returns false if it is a query's large result, and the budget of answers has no room for it.</summary>
+            // A query can be sent again, so its failure must not end a watch.
+            var dropped = new NoResultAnswer(0, ((ResultAnswer)answer).Index, why, TimedOut: request.Message is QueryRequest);
+            TryAdd(request, dropped, ResultCause.Command);
+        }
+    }
+
+    /// <summary>Adds an answer. Returns false if it has a large result, and the budget of answers has no room for that.</summary>
     public bool TryAdd(PendingRequest request, Answer answer, ResultCause cause)
     {
         // An oversized frame would close the connection on every retry.
@@ -60,7 +71,7 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender, Cour
             return true;
         }
 
-        var isLarge = sizeBytes >= (_collectedBytes < FreeBytesPerFlush ? LargeBytes : MediumBytes);
+        var isLarge = answer is ResultAnswer && sizeBytes >= (_collectedBytes < FreeBytesPerFlush ? LargeBytes : MediumBytes);
         var receipt = isLarge && message.SendsReceipts && receipts is not null ? receipts.Reserve(request.Client, sizeBytes, cause) : 0;
         if (receipt is null)
         {

@@ -37,6 +37,19 @@ internal sealed class AnswerAccount(AnswerBudget budget)
         return true;
     }
 
+    /// <inheritdoc cref="AnswerBudget.TryForce" />
+    public bool TryForce(long number, long bytes)
+    {
+        var claim = new AnswerClaim(_reader, bytes);
+        if (!budget.TryForce(claim))
+        {
+            return false;
+        }
+
+        _unconfirmed.Enqueue(new Sent(number, claim));
+        return true;
+    }
+
     /// <inheritdoc cref="AnswerBudget.Force" />
     public void Reserve(long number, long bytes)
     {

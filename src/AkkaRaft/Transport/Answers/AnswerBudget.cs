@@ -22,6 +22,9 @@ internal sealed class AnswerBudget(long capacityBytes, IScheduler scheduler) : I
     /// <summary>More would only make a queue for the network and the processors.</summary>
     private const long MaxCapacityBytes = 256 << 20;
 
+    /// <summary>How many times the capacity the results of commands may take. One reader gets half of that.</summary>
+    private const int MaxOverdraft = 6;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -34,6 +37,9 @@ internal sealed class AnswerBudget(long capacityBytes, IScheduler scheduler) : I
     private readonly Dictionary<object, int> _references = [];
     private long _usedBytes;
     private bool _isCheckSet;
+
+    /// <summary>The capacity of an actor system's budget.</summary>
+    public static long CapacityOfProcess => Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapsPerBudget, MaxCapacityBytes);
 
     public long CapacityBytes => capacityBytes;
 
@@ -74,7 +80,21 @@ internal sealed class AnswerBudget(long capacityBytes, IScheduler scheduler) : I
         return true;
     }
 
-    /// <summary>Counts an answer that cannot wait, such as the result of a command. It may exceed the limits.</summary>
+    /// <summary>Counts a command's result, which has its memory already, so that waiting would free none.</summary>
+    /// <returns>False if it must be dropped, because its reader has as much as is left of the overdraft.</returns>
+    public bool TryForce(AnswerClaim claim)
+    {
+        using var scope = _gate.EnterScope();
+        if (claim.Reader.UsedBytes >= (MaxOverdraft * capacityBytes) - _usedBytes)
+        {
+            return false;
+        }
+
+        Grant(claim);
+        return true;
+    }
+
+    /// <summary>Counts an answer that is sent in any case. It may exceed the limits.</summary>
     public void Force(AnswerClaim claim)
     {
         using var scope = _gate.EnterScope();
@@ -244,7 +264,6 @@ internal sealed class AnswerBudget(long capacityBytes, IScheduler scheduler) : I
 
     private sealed class Provider : ExtensionIdProvider<AnswerBudget>
     {
-        public override AnswerBudget CreateExtension(ExtendedActorSystem system) =>
-            new(Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapsPerBudget, MaxCapacityBytes), system.Scheduler);
+        public override AnswerBudget CreateExtension(ExtendedActorSystem system) => new(CapacityOfProcess, system.Scheduler);
     }
 }
