@@ -16,6 +16,9 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
     private const int RealClients = 3;
     private const double Tolerance = 1.1;
 
+    /// <summary>Each thread of Akka.Remote caches its last 1,024 paths. They take this much more if each has another address.</summary>
+    private const int PathCacheBytes = 600_000;
+
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
 
     /// <summary>The time over which the idle CPU is measured.</summary>
@@ -54,8 +57,8 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
         var waited = Stopwatch.StartNew();
         output.WriteLine($"{kind} after {Clients} more: {await used.MeasureAsync()}");
 
-        // Each thread of Akka.Remote caches its last 1,024 paths. They take up to 0.6 MB more if each has another address, so both nodes
-        // end with the same clients.
+        // The same last clients give both nodes the same cached paths. In a host with TLS, they reach only some of the pool's threads.
+        var cacheBytes = kind == Deployment.HostWithTls ? Environment.ProcessorCount * PathCacheBytes : 0;
         await Task.WhenAll(fresh.PassOnWireAsync(SteadyClients, SteadyAsks), used.PassOnWireAsync(SteadyClients, SteadyAsks));
         var before = await Task.WhenAll(fresh.MeasureAsync(), used.MeasureAsync());
         while (true)
@@ -65,7 +68,7 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
             var cpu = after.Zip(before, (end, start) => (end.CpuBefore - start.CpuAfter) / Window).ToList();
             var report = $"{kind} after {waited.Elapsed.TotalSeconds:0} s: {after[1]}, CPU {cpu[1]:P2}. Fresh: {after[0]}, {cpu[0]:P2}";
             output.WriteLine(report);
-            if (after[1].HeapBytes <= Tolerance * after[0].HeapBytes && cpu[1] <= Tolerance * cpu[0])
+            if (after[1].HeapBytes - cacheBytes <= Tolerance * after[0].HeapBytes && cpu[1] <= Tolerance * cpu[0])
             {
                 return;
             }
