@@ -5,7 +5,6 @@ using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Hosting;
 using AkkaRaft.Sharding;
 using Microsoft.Extensions.Hosting;
@@ -22,12 +21,12 @@ public enum Deployment
     Region,
 }
 
-/// <summary>The hidden command that runs a <see cref="GuestList"/> on one node with default settings, in the working directory.</summary>
+/// <summary>The hidden command that runs a <see cref="Bulletin"/> on one node with default settings, in the working directory.</summary>
 internal static class LoneHostCommand
 {
     public const string Name = "lone-host";
     public const string SystemName = "app";
-    public const string Region = "guests";
+    public const string Region = "bulletins";
 
     public static readonly HashCodeMessageExtractor Extractor = HashCodeMessageExtractor.Create(4, _ => null);
 
@@ -53,7 +52,7 @@ internal static class LoneHostCommand
             akka.persistence.journal.plugin = akka.persistence.journal.file-journal
             """);
         using var system = ActorSystem.Create(SystemName, Raft.CreateSetup(config));
-        await Raft.WhenStopped(Raft.Start(system, () => new GuestList()));
+        await Raft.WhenStopped(Raft.Start(system, () => new Bulletin()));
     }
 
     private static Task RunHostAsync(Deployment kind, int port, string certificates)
@@ -67,7 +66,7 @@ internal static class LoneHostCommand
             if (kind == Deployment.Region)
             {
                 akka.WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://{SystemName}@127.0.0.1:{port}"] })
-                    .WithRaftRegion<GuestList>(Region, Extractor, region =>
+                    .WithRaftRegion<Bulletin>(Region, Extractor, region =>
                     {
                         region.SingleNode = true;
                         region.UseSqlite("data");
@@ -80,7 +79,7 @@ internal static class LoneHostCommand
                 akka.WithRaftTls(FileOf("ca.pem"), FileOf("node1.pem"), FileOf("node1.key"), clientCaFile: FileOf("client-ca.pem"));
             }
 
-            akka.WithRaft<GuestList>(raft =>
+            akka.WithRaft<Bulletin>(raft =>
             {
                 raft.ServerId = "node1";
                 raft.AddMembers($"node1=127.0.0.1:{port}").UseSqlite("data");

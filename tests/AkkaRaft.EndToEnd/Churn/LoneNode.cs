@@ -3,7 +3,7 @@ using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding;
@@ -14,9 +14,10 @@ namespace AkkaRaft.EndToEnd.Churn;
 /// <summary>A process with a cluster of one node, in the heap of a 540 MiB container, and its passing clients.</summary>
 internal sealed class LoneNode : IAsyncDisposable
 {
-    private const string Entity = "party";
+    public const string Entity = "party";
 
     private readonly Deployment _kind;
+    private readonly TestTls _tls;
     private readonly ProcessProbe _probe = new();
     private readonly TemporaryFolder _folder = new();
     private readonly TestCluster? _program;
@@ -27,6 +28,7 @@ internal sealed class LoneNode : IAsyncDisposable
     public LoneNode(Deployment kind, TestTls tls)
     {
         _kind = kind;
+        _tls = tls;
         if (kind == Deployment.Program)
         {
             _program = TestCluster.Start(new TestClusterOptions { Nodes = 1, Environment = EnvironmentFor(_probe) });
@@ -43,9 +45,13 @@ internal sealed class LoneNode : IAsyncDisposable
         var isRegion = kind == Deployment.Region;
         var name = isRegion ? RegionRequest.ActorNameOf(LoneHostCommand.Region) : "raft";
         _server = ActorPath.Parse($"akka.{(hasTls ? "ssl." : "")}tcp://{LoneHostCommand.SystemName}@127.0.0.1:{port}/user/{name}");
-        object request = isRegion ? new ShardingEnvelope(Entity, new ListGuests()) : new Raft.Query(new ListGuests());
+        object request = isRegion ? new ShardingEnvelope(Entity, new Quote(0)) : new Raft.Query(new Quote(0));
         _clients = new PlainClients(request, hasTls ? tls : null);
     }
+
+    public int Port => _server.Address.Port!.Value;
+
+    public int ProcessId => _program?.ProcessId(0) ?? _host!.Id;
 
     /// <summary>Only AkkaRaft's own transport answers under another name.</summary>
     private bool HasOwnTransport => _kind is Deployment.Program or Deployment.HostWithTls;
@@ -53,7 +59,28 @@ internal sealed class LoneNode : IAsyncDisposable
     public static Dictionary<string, string> EnvironmentFor(ProcessProbe probe) =>
         probe.Variables.Concat(MemoryLimit.EnvironmentOf(MemoryLimit.SmallContainer)).ToDictionary();
 
-    public Task<Footprint> MeasureAsync() => _probe.MeasureAsync(_program?.ProcessId(0) ?? _host!.Id);
+    public Task<Footprint> MeasureAsync() => _probe.MeasureAsync(ProcessId);
+
+    /// <summary>Starts a host with a <see cref="RaftClient"/>, or with a proxy if the node has a region.</summary>
+    /// <param name="port">A port that is forwarded to the node, if the client must use one.</param>
+    public async Task<TestHost> StartClientAsync(int? port = null)
+    {
+        var contact = $"{_server.Address.WithPort(port ?? Port)}";
+        var client = new TestHost(akka =>
+        {
+            akka.WithRemoting("127.0.0.1", 0).AddHocon("akka-raft.client.timeout = 60s", HoconAddMode.Prepend);
+            if (_kind == Deployment.HostWithTls)
+            {
+                akka.WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf($"{TestTls.App}.pem"), _tls.FileOf($"{TestTls.App}.key"));
+            }
+
+            _ = _kind == Deployment.Region
+                ? akka.WithRaftRegionProxy<Bulletin>(LoneHostCommand.Region, LoneHostCommand.Extractor, to => to.ContactPoints.Add(contact))
+                : akka.WithRaftClient(to => to.ContactPoints.Add(contact));
+        });
+        await client.StartAsync();
+        return client;
+    }
 
     /// <summary>Lets a real client come and go, and for a region a proxy as well.</summary>
     public async Task PassSystemAsync()
@@ -61,12 +88,8 @@ internal sealed class LoneNode : IAsyncDisposable
         await _clients.PassAsSystemAsync(_server);
         if (_kind == Deployment.Region)
         {
-            await using var proxy = new TestHost(akka => akka.WithRemoting("127.0.0.1", 0)
-                .AddHocon("akka-raft.client.timeout = 60s", HoconAddMode.Prepend)
-                .WithRaftRegionProxy<GuestList>(
-                    LoneHostCommand.Region, LoneHostCommand.Extractor, options => options.ContactPoints.Add($"{_server.Address}")));
-            await proxy.StartAsync();
-            Assert.Empty(await RaftRegion.Get(proxy.System).QueryAsync(Entity, new ListGuests()));
+            await using var proxy = await StartClientAsync();
+            Assert.Equal("0", await RaftRegion.Get(proxy.System).QueryAsync(Entity, new Quote(0)));
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using Akka.Actor;
@@ -15,41 +14,11 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
-/// <summary>
-/// Many readers of large answers, on each interface, against nodes with the heap of a 540 MiB container. Each test ends with the same
-/// leader, and with a write.
-/// </summary>
+/// <summary>Many readers of large answers, on each interface of the program.</summary>
 [Collection(nameof(MemoryTests))]
 [Trait("Lane", "nightly-answers")]
-public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class LargeAnswerTests(ITestOutputHelper output) : SmallHeapTests(output)
 {
-    private const int Megabyte = 1_000_000;
-
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-    private static readonly Dictionary<string, string> Limits = MemoryLimit.EnvironmentOf(MemoryLimit.SmallContainer);
-
-    private readonly TestCluster _cluster = TestCluster.Start(new TestClusterOptions { WithEtcd = true, Environment = Limits });
-    private readonly List<HttpClient> _connections = [];
-    private int _leader;
-    private Term _term;
-
-    private KeyValueClient Store => _cluster.Session.KeyValue;
-
-    private string Url => _cluster.EtcdUrls[_leader];
-
-    public async Task InitializeAsync()
-    {
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(_cluster.WaitForEtcdAsync));
-        _leader = await ClusterChecks.LeaderAsync(_cluster);
-        _term = (await _cluster.Client.StatusAsync(_cluster.Contacts[_leader])).Term;
-    }
-
-    public async Task DisposeAsync()
-    {
-        _connections.ForEach(connection => connection.Dispose());
-        await _cluster.DisposeAsync();
-    }
-
     /// <summary>Regression: the leader built every answer before it sent one, and hung in garbage collection.</summary>
     [Theory]
     [InlineData(1_000, Megabyte)]
@@ -71,8 +40,8 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task A_thousand_watches_that_differ_get_a_large_value()
     {
-        await using var system = _cluster.StartSession(TimeSpan.FromSeconds(5));
-        var clients = Enumerable.Range(0, 50).Select(_ => system.To(_cluster.Contacts)).ToList();
+        await using var system = Cluster.StartSession(TimeSpan.FromSeconds(5));
+        var clients = Enumerable.Range(0, 50).Select(_ => system.To(Cluster.Contacts)).ToList();
         var key = new string('k', 1_000);
         var from = (await Store.SetAsync("start", "")).Revision + 1;
         var watchers = Enumerable.Range(0, key.Length).Select(number => clients[number % clients.Count].KeyValue
@@ -93,7 +62,7 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
         await Store.SetAsync("large", new byte[Megabyte]);
         var config = ConfigurationFactory.ParseString("akka.loglevel = OFF").WithFallback(KeyValueConfiguration.ClientConfig);
         var systems = Enumerable.Range(0, 20).Select(_ => ActorSystem.Create("client", config)).ToList();
-        var nodes = systems.Select((system, number) => system.ActorSelection(_cluster.Contacts[number % 3])).ToList();
+        var nodes = systems.Select((system, number) => system.ActorSelection(Cluster.Contacts[number % 3])).ToList();
         await Task.WhenAll(nodes.Select(node => node.ResolveOne(Patience)));
 
         var outcomes = await WhileWritingAsync(Task.WhenAll(Enumerable.Range(0, 1_000).Select(async number =>
@@ -235,7 +204,7 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Clients_that_list_20_MB_at_once_are_each_answered_or_rejected()
     {
         await FillAsync(keys: 20, Megabyte);
-        var clients = Enumerable.Range(0, 60).Select(_ => _cluster.Session.To(_cluster.Contacts)).ToList();
+        var clients = Enumerable.Range(0, 60).Select(_ => Cluster.Session.To(Cluster.Contacts)).ToList();
 
         var outcomes = await WhileWritingAsync(Task.WhenAll(clients.Select(async client =>
         {
@@ -280,7 +249,7 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
         var few = await PeakOfAsync(200);
         var many = await PeakOfAsync(2_000);
 
-        output.WriteLine($"200 waiters: {few >> 20} MiB; 2,000 waiters: {many >> 20} MiB");
+        Output.WriteLine($"200 waiters: {few >> 20} MiB; 2,000 waiters: {many >> 20} MiB");
         Assert.InRange(many, 0, few * 3 / 2);
         await AssertUnharmedAsync();
 
@@ -308,13 +277,6 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
         return length;
     }
 
-    private List<HttpClient> Connect(int count)
-    {
-        var connections = Enumerable.Range(0, count).Select(_ => new HttpClient { Timeout = Patience }).ToList();
-        _connections.AddRange(connections);
-        return connections;
-    }
-
     private async Task<List<UnbufferedCall>> WatchAsync(int watchers, int connections, WatchCreateRequest create)
     {
         var all = Connect(connections);
@@ -330,47 +292,6 @@ public sealed class LargeAnswerTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     private RunningProgram StartReaders(string kind, int count) => new(
-        _cluster.Folder, ["dotnet", typeof(ReadersCommand).Assembly.Location, ReadersCommand.Name, kind, $"{count}", .. _cluster.Contacts],
+        Cluster.Folder, ["dotnet", typeof(ReadersCommand).Assembly.Location, ReadersCommand.Name, kind, $"{count}", .. Cluster.Contacts],
         Limits.ToDictionary(limit => limit.Key, string? (limit) => limit.Value));
-
-    private Task FillAsync(int keys, int valueBytes) => Parallel.ForAsync(
-        0, keys, new ParallelOptions { MaxDegreeOfParallelism = valueBytes > 10_000 ? 4 : 256 },
-        async (number, cancellation) => await Store.SetAsync($"key{number}", new byte[valueBytes], cancellationToken: cancellation));
-
-    /// <summary>Another client writes until the readers are done. Each write must succeed within the default timeout.</summary>
-    private async Task<T> WhileWritingAsync<T>(Task<T> readers)
-    {
-        await using var writer = _cluster.StartSession(TimeSpan.FromSeconds(5));
-        var watch = Stopwatch.StartNew();
-        var writes = 0;
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!readers.IsCompleted && watch.Elapsed < Patience && await pace.WaitForNextTickAsync())
-        {
-            await writer.KeyValue.SetAsync("other", $"{writes++}");
-        }
-
-        output.WriteLine($"{writes} other writes in {watch.Elapsed.TotalSeconds:0.0} s");
-        return await readers.WaitAsync(TimeSpan.Zero);
-    }
-
-    private async Task AssertSomeAnsweredAsync(bool[] outcomes)
-    {
-        output.WriteLine($"{outcomes.Count(isAnswered => isAnswered)} of {outcomes.Length} were answered");
-        Assert.Contains(true, outcomes);
-        await AssertUnharmedAsync();
-    }
-
-    private async Task AssertUnharmedAsync()
-    {
-        await Store.SetAsync("last", "write");
-        var status = await _cluster.Client.StatusAsync(_cluster.Contacts[_leader]);
-        Assert.Equal((RaftRole.Leader, _term), (status.Role, status.Term));
-        foreach (var node in Enumerable.Range(0, 3))
-        {
-            using var process = Process.GetProcessById(_cluster.ProcessId(node));
-            output.WriteLine($"{_cluster.Nodes[node].Name} has used {process.PeakWorkingSet64 >> 20} MiB");
-            Assert.InRange(process.PeakWorkingSet64, 0, MemoryLimit.SmallContainer);
-            Assert.DoesNotContain("OutOfMemory", _cluster.LastLines(node));
-        }
-    }
 }
