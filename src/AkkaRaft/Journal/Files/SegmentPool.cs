@@ -19,6 +19,9 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     private const int FillSpeed = 4;
 
     private readonly Queue<string> _spares = [];
+
+    /// <summary>The spare files whose names <see cref="_recycling"/> makes durable.</summary>
+    private readonly HashSet<string> _recycled = [];
     private Task _filling = Task.CompletedTask;
     private Task _recycling = Task.CompletedTask;
     private long _made;
@@ -40,8 +43,12 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames)
     {
         EndFilling();
-        EndRecycling();
         var spare = _spares.Count > 0 ? _spares.Dequeue() : NextPath();
+        if (_recycled.Contains(spare))
+        {
+            EndRecycling();
+        }
+
         var needed = header.Length + (long)frames.Length;
         var affordable = Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2));
         var length = Math.Max(needed, affordable);
@@ -59,6 +66,9 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         DiskSync.Replace(spare, path);
         CrashPoint.Reached(CrashPoint.AfterRename);
         DiskSync.SyncDirectory(folder);
+
+        // After a failed sync, a later one may succeed without having written anything.
+        EndRecycling();
     }
 
     /// <summary>Starts to fill a spare file in the background, unless there is one or the disk is nearly full.</summary>
@@ -78,8 +88,8 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     }
 
     /// <summary>
-    /// Renames old segments for reuse, and syncs the folder in the background. <see cref="Make"/> waits for that. Otherwise a crash could
-    /// restore the old name of a file that has since been overwritten, and the log would look damaged.
+    /// Renames old segments for reuse, and syncs the folder in the background. <see cref="Make"/> waits for that before it takes one.
+    /// Otherwise a crash could restore the old name of a file that has since been overwritten, and the log would look damaged.
     /// </summary>
     public void Recycle(IReadOnlyList<string> paths)
     {
@@ -90,6 +100,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 
         // The older segments must be gone first, so that a crash leaves no gap.
         EndRecycling();
+        _recycled.Clear();
         foreach (var path in paths)
         {
             if (_spares.Count < MaxSpares && new FileInfo(path).Length == segmentSize)
@@ -97,6 +108,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
                 var spare = NextPath();
                 DiskSync.Rename(path, spare);
                 _spares.Enqueue(spare);
+                _recycled.Add(spare);
             }
             else
             {
