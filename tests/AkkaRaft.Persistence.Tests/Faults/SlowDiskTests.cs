@@ -13,6 +13,9 @@ public sealed class SlowDiskTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Sync = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The time that a write may take besides its syncs.</summary>
+    private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Regression: each write waited for the ten syncs of RocksDB's checkpoint, and up to 64 for the next segment.</summary>
     [Theory]
     [InlineData(1, 700 * 1024, 3)]
@@ -38,8 +41,8 @@ public sealed class SlowDiskTests(ITestOutputHelper output)
 
         await done.CancelAsync();
         var syncs = (await writing).Max() / Sync;
-        output.WriteLine($"The longest write took {syncs:f1} syncs.");
-        Assert.InRange(syncs, 1, 4);
+        output.WriteLine($"The longest write took {syncs:f2} syncs.");
+        Assert.InRange(syncs, 1, 4 + (Work / Sync));
     }
 
     [Fact]
