@@ -84,10 +84,12 @@ public sealed class HostedTlsTests : IDisposable
             .WithRemoting(hostname: "127.0.0.1", publicHostname: "bank.example.com")
             .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), locked, "secret", validateHostName: true));
 
-        Assert.Equal(3, await DepositAsync(host, 3));
+        await host.StartAsync();
 
-        var system = (ExtendedActorSystem)host.System;
-        Assert.Equal($"akka.ssl.tcp://bank@bank.example.com:{_port}", system.Provider.DefaultAddress.ToString());
+        var address = ((ExtendedActorSystem)host.System).Provider.DefaultAddress;
+        Assert.Equal($"akka.ssl.tcp://bank@bank.example.com:{_port}", address.ToString());
+        Assert.True(await host.Client.FormClusterAsync($"{address}/user/raft"));
+        Assert.Equal(3, await host.Client.ProposeAsync(new Deposit("cy", 3)));
     }
 
     [Fact]
