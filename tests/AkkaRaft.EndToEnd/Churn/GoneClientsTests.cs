@@ -58,7 +58,8 @@ public sealed class GoneClientsTests(ITestOutputHelper output)
         output.WriteLine($"{kind} after {Clients} more: {await used.MeasureAsync()}");
 
         // The same last clients give both nodes the same cached paths. In a host with TLS, they reach only some of the pool's threads.
-        var cacheBytes = kind == Deployment.HostWithTls ? Environment.ProcessorCount * PathCacheBytes : 0;
+        // Up to two have kept their caches.
+        var cacheBytes = kind == Deployment.HostWithTls ? 2 * PathCacheBytes : 0;
         await Task.WhenAll(fresh.PassOnWireAsync(SteadyClients, SteadyAsks), used.PassOnWireAsync(SteadyClients, SteadyAsks));
         var before = await Task.WhenAll(fresh.MeasureAsync(), used.MeasureAsync());
         while (true)
