@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft;
 
-/// <summary>The command is committed and applied, but its result cannot be serialized or exceeds the frame size.</summary>
+/// <summary>The command is committed and applied, but its result is unreadable, too large, or dropped to save memory.</summary>
 public sealed class ResultUnavailableException : RaftRequestException
 {
     internal ResultUnavailableException(LogIndex index, string explanation, RequestDiagnostics diagnostics, Exception? cause = null)

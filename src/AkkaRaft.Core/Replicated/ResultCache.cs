@@ -3,7 +3,7 @@ using System.Numerics;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
-/// Limits the memory of the large results that sessions keep for retries, over all servers that share a heap. A client that has died
+/// Limits the memory of the large results that sessions keep for retries, over all servers that share it. A client that has died
 /// acknowledges nothing. The servers need not agree on what they drop, because a session still knows that the command has applied.
 /// Thread-safe.
 /// </summary>
