@@ -42,6 +42,7 @@ internal sealed class ActorSystemStart : IHostedService
         {
             SettingsChecks.RefuseUnknownKeys(config);
             AkkaChecks.Check(config);
+            EventLoopRemoting.Check(config);
             NodeTls.RequireRead(config, HostedTls.SetupOf(akka), HostedTls.HowToRead);
         }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Hosting;
 
@@ -37,6 +38,15 @@ internal static class HostSettings
 
         ListenAtOwnAddress(options, akka);
     }
+
+    /// <summary>Turns the event loop on if the HOCON asks for it.</summary>
+    public static void AddEventLoop(AkkaConfigurationBuilder akka) => Read(akka, config =>
+    {
+        if (EventLoopRemoting.IsMissingIn(config))
+        {
+            akka.AddHocon(EventLoopRemoting.SettingsOver(() => akka.Configuration.Value), HoconAddMode.Prepend);
+        }
+    });
 
     /// <summary>Reads from the HOCON that has been added so far. Akka.Hosting has no later step that can add a setup.</summary>
     public static void Read(AkkaConfigurationBuilder akka, Action<Config> read)

@@ -57,6 +57,7 @@ internal sealed class HostedServers : Setup
     public static HostedServers Of(AkkaConfigurationBuilder akka)
     {
         HostedTls.AddFromHocon(akka);
+        HostSettings.AddEventLoop(akka);
         if (akka.Setups.OfType<HostedServers>().FirstOrDefault() is { } existing)
         {
             return existing;

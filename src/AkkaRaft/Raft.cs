@@ -16,6 +16,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft;
@@ -71,7 +72,7 @@ public sealed class Raft
 
     /// <summary>
     /// Returns the setup for <c>ActorSystem.Create</c>: the configuration with AkkaRaft's defaults, the journal of
-    /// <c>akka-raft.data-directory</c>, and the certificates of <c>akka-raft.tls</c>. A client can use it too, for its TLS.
+    /// <c>akka-raft.data-directory</c>, the certificates of <c>akka-raft.tls</c>, and <c>akka-raft.event-loop</c>. A client can use it too.
     /// </summary>
     /// <param name="config">The system's whole configuration, such as that of <see cref="LoadConfig"/>.</param>
     /// <param name="others">The application's own setups, except a <c>BootstrapSetup</c>.</param>
@@ -289,6 +290,12 @@ public sealed class Raft
         }
 
         AkkaChecks.RefuseUnsupported(system.Settings.Config);
+        if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider)
+        {
+            // A spec may load a node's file into a system without remoting.
+            EventLoopRemoting.Check(system.Settings.Config);
+        }
+
         WarnOfLongGate(system);
 
         // Akka caches the result per type, so look up only the bound type and none of its subtypes.

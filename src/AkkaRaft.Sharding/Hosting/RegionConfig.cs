@@ -21,7 +21,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     // heartbeats would be seconds late whenever many groups wake, and the lost links would wake them again.
     private const int MessagesPerTurn = 10_000;
 
-    /// <summary>The dispatcher that <c>WithEventLoop</c> sets for single groups. That is not the user's mistake.</summary>
+    /// <summary>The dispatcher that the event loop sets for single groups. That is not the user's mistake.</summary>
     private const string EventLoop = "akka.remote.default-remote-dispatcher";
 
     private const string OwnPlacement = "Its nodes find each other through Akka.Cluster, and the placement chooses the members";

@@ -35,7 +35,7 @@ internal sealed class ConfiguredServers : Setup
 
         // The last setup of a type wins, so the application's own filter replaces this one.
         List<Setup> setups = [new LogFilterBuilder().Add(new RepeatedRemotingFilter()).Build(), .. others, servers];
-        var whole = config;
+        var whole = EventLoopRemoting.IsMissingIn(config) ? config.WithEventLoop() : config;
         foreach (var name in NamesIn(config))
         {
             var journal = isProgram ? NodeJournal.Of(config, name) : NodeJournal.NextToApplication(config, name);
@@ -55,6 +55,7 @@ internal sealed class ConfiguredServers : Setup
 
         whole = whole.WithFallback(Defaults);
         AkkaChecks.Check(whole);
+        EventLoopRemoting.Check(whole);
         setups.Add(BootstrapSetup.Create().WithConfig(whole));
         return setups.Aggregate(ActorSystemSetup.Empty, (all, setup) => all.And(setup));
     }

@@ -49,6 +49,9 @@ internal sealed class DefaultValue : IHoconElement
     public static bool IsOverridden(Config config, string key) =>
         config.HasPath(key) && !config.GetValue(key).Values.Exists(part => part is DefaultValue { IsInEffect: true });
 
+    /// <summary>Whether AkkaRaft has supplied a value for a key, even if the application's hides it.</summary>
+    public static bool IsIn(Config config, string key) => ValuesAt(config, key.Split('.')).Any(IsMarked);
+
     /// <summary>Returns the value that this key would have without AkkaRaft, or null if it would have none.</summary>
     public string? OtherValueIn(Config config) =>
         OtherValueAt(config, _path) ?? (Inherited.TryGetValue(Key, out var other) ? OtherValueAt(config, other.Split('.')) : null);
@@ -85,21 +88,21 @@ internal sealed class DefaultValue : IHoconElement
         return copy;
     }
 
-    /// <summary>
-    /// Returns the first value at a path that is not AkkaRaft's, or null. A configuration keeps its fallbacks in order, with the values
-    /// that are hidden.
-    /// </summary>
-    private static string? OtherValueAt(Config config, string[] path)
+    /// <summary>Returns the first value at a path that is not AkkaRaft's, or null.</summary>
+    private static string? OtherValueAt(Config config, string[] path) =>
+        ValuesAt(config, path).FirstOrDefault(value => !IsMarked(value))?.GetString();
+
+    private static bool IsMarked(HoconValue value) => value.Values.Exists(part => part is DefaultValue);
+
+    /// <summary>A configuration keeps its fallbacks in order, with the values that are hidden.</summary>
+    private static IEnumerable<HoconValue> ValuesAt(Config config, string[] path)
     {
         for (var layer = config; layer is not null; layer = layer.Fallback)
         {
-            var value = path.Aggregate((HoconValue?)layer.Root, (section, name) => section?.GetChildObject(name));
-            if (value is not null && !value.Values.Exists(part => part is DefaultValue))
+            if (path.Aggregate((HoconValue?)layer.Root, (section, name) => section?.GetChildObject(name)) is { } value)
             {
-                return value.GetString();
+                yield return value;
             }
         }
-
-        return null;
     }
 }

@@ -41,8 +41,8 @@ internal static class SettingsChecks
     /// <summary>The command that changes <c>akka-raft.store-limits</c> is <c>akkaraft limits</c>, so these are easy to write.</summary>
     private static readonly string[] MisnamedLimits = ["akkaraft.limits", "akka-raft.limits"];
 
-    /// <summary>The sections that a named state machine cannot have for itself.</summary>
-    private static readonly string[] OncePerSystem = ["tls", "store-limits"];
+    /// <summary>The settings that a named state machine cannot have for itself.</summary>
+    private static readonly string[] OncePerSystem = ["tls", "store-limits", "event-loop"];
 
     public static int FrameBytes(SettingsReader reader) =>
         reader.Config.HasPath(FrameKey) ? (int)reader.Size(FrameKey, min: 2 * EnvelopeBytes, max: int.MaxValue) : DefaultFrameBytes;
@@ -129,7 +129,8 @@ internal static class SettingsChecks
     public static void RefuseUnknownKeys(Config config)
     {
         // The program's section differs from ours by a hyphen. Ignoring its tls would leave a port open.
-        if (KeysOf(config, "akkaraft").Intersect(KeysOf(Raft.DefaultConfig, "akka-raft")).FirstOrDefault() is { } ours)
+        var libraryKeys = KeysOf(Raft.DefaultConfig, "akka-raft");
+        if (KeysOf(config, "akkaraft").Intersect(libraryKeys.Except(ProgramKeys)).FirstOrDefault() is { } ours)
         {
             throw WrongSection($"akkaraft.{ours}", $"akka-raft.{ours}");
         }
@@ -139,7 +140,7 @@ internal static class SettingsChecks
             throw new RaftConfigurationException(limits, "Write akka-raft.store-limits instead.");
         }
 
-        if (KeysOf(config, "akka-raft").Intersect(ProgramKeys).FirstOrDefault() is { } programs)
+        if (KeysOf(config, "akka-raft").Intersect(ProgramKeys.Except(libraryKeys)).FirstOrDefault() is { } programs)
         {
             throw WrongSection($"akka-raft.{programs}", $"akkaraft.{programs}");
         }

@@ -20,7 +20,7 @@ internal sealed class DialResults(ActorSystem system)
     public const string LacksTls =
         "did not finish the handshake. It may not use TLS, have too many connections, or forward to a node that is down";
     public const string NeedsCertificate = "it refuses a caller without a certificate";
-    public const string OwnTransport = "AkkaRaft's transport, which WithRaftTls, WithEventLoop and akkaraft.event-loop select";
+    public const string OwnTransport = "AkkaRaft's transport, which TLS and akka-raft.event-loop select";
 
     private const int MaxResults = 1024;
 

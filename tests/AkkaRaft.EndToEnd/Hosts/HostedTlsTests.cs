@@ -93,7 +93,7 @@ public sealed class HostedTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_with_TLS_runs_on_the_event_loop_with_the_line_from_the_readme()
+    public async Task A_host_with_TLS_runs_on_the_event_loop_after_WithEventLoop()
     {
         await using var server = HostWith(akka => WithBank(akka, "127.0.0.1")
             .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), _tls.FileOf("node1.key"))

@@ -38,6 +38,8 @@ public sealed class NodeSettingsTests
     [Theory]
     [InlineData("akkaraft.event-loop=on", true)]
     [InlineData("akkaraft.event-loop=off", false)]
+    [InlineData("akka-raft.event-loop=on", true)]
+    [InlineData("akka-raft.event-loop=off", false)]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", true)]
     public void A_node_on_Linux_has_an_event_loop_unless_it_is_disabled(string setting, bool onLinux)
     {
@@ -46,6 +48,17 @@ public sealed class NodeSettingsTests
 
         Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));
         Assert.False(config.HasPath("akka-raft.state-machine-dispatcher"));
+    }
+
+    [Fact]
+    public void The_two_keys_of_the_event_loop_must_agree()
+    {
+        NodeSettings.Load(File("akkaraft.event-loop=off", "akka-raft.event-loop=off"));
+
+        var refusal = Assert.Throws<RaftConfigurationException>(
+            () => NodeSettings.Load(File("akkaraft.event-loop=off", "akka-raft.event-loop=on")));
+
+        Assert.Contains("akka-raft.event-loop says otherwise", refusal.Message);
     }
 
     [Fact]

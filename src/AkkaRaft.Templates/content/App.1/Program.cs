@@ -1,14 +1,12 @@
-using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft;
 using AkkaRaft.Hosting;
-using AkkaRaft.Transport;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddAkka("app", akka =>
 {
-    // On Linux, this keeps heartbeats out of the thread pool, where a burst of requests would delay them.
-    akka.AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend);
+    // On Linux, this makes commands faster, and keeps heartbeats out of the thread pool, where a burst of requests would delay them.
+    akka.AddHocon("akka-raft.event-loop = on", HoconAddMode.Prepend);
     akka.WithRaftLogging().WithRaft<Counter>(raft =>
     {
         builder.Configuration.Bind("Raft", raft);

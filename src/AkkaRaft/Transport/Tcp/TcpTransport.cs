@@ -149,8 +149,8 @@ internal sealed class TcpTransport : AkkaTransport
         if (system.Settings.Setup.Get<TlsTransportSetup>() is not { HasValue: true, Value: var setup })
         {
             throw new ConfigurationException(
-                $"{RemotePort.TlsKey} = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls, or leave out"
-                + " WithEventLoop. Without a host, set akka-raft.tls and use Raft.CreateSetup.");
+                $"{RemotePort.TlsKey} = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls, or do without"
+                + $" {EventLoopRemoting.Key} and WithEventLoop. Without a host, set akka-raft.tls and use Raft.CreateSetup.");
         }
 
         // Akka would dial a client to answer it, but only members are dialed.
