@@ -28,10 +28,11 @@ internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
     private bool _wasLastNew;
     private long _virtualTime;
     private long _lastNumber;
-    private long _sizeBytes;
     private TimeSpan _sweptAt;
 
     public int Count { get; private set; }
+
+    public long SizeBytes { get; private set; }
 
     /// <summary>The deferred requests, in the order in which they were deferred.</summary>
     public IEnumerable<Ticket<T>> Deferred => _deferred;
@@ -47,7 +48,7 @@ internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
     {
         ForgetIdleFlows(ticket.ArrivedAt);
         var flow = _flows.GetValueOrDefault(ticket.Flow);
-        if ((flow?.SizeBytes ?? 0) >= capacityBytes - _sizeBytes)
+        if ((flow?.SizeBytes ?? 0) >= capacityBytes - SizeBytes)
         {
             return false;
         }
@@ -62,7 +63,7 @@ internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
         ticket.Place = flow.Tickets.Enqueue(ticket);
         flow.UsedAt = ticket.ArrivedAt;
         flow.SizeBytes += ticket.SizeBytes + OverheadBytes;
-        _sizeBytes += ticket.SizeBytes + OverheadBytes;
+        SizeBytes += ticket.SizeBytes + OverheadBytes;
         Count++;
         Schedule(flow);
         return true;
@@ -135,7 +136,7 @@ internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
     {
         Unlink(ticket, isDropped);
         _flows[ticket.Flow].SizeBytes -= ticket.SizeBytes + OverheadBytes;
-        _sizeBytes -= ticket.SizeBytes + OverheadBytes;
+        SizeBytes -= ticket.SizeBytes + OverheadBytes;
         Count--;
     }
 

@@ -40,6 +40,12 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
     /// <summary>The number of waiting requests.</summary>
     public int Count => _queue.Count;
 
+    /// <summary>The memory of the waiting requests.</summary>
+    public long SizeBytes => _queue.SizeBytes;
+
+    /// <summary>The number of requests in the window.</summary>
+    public int InProgress => _window.Count;
+
     /// <summary>When a server last served or dropped a request, or null.</summary>
     public TimeSpan? AnsweredAt => _window.AnsweredAt;
 

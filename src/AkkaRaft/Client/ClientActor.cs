@@ -41,7 +41,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _settings = settings;
         _arrivals = arrivals;
         _contacts = new Contacts(Context, contactPaths, nodes, settings, leader);
-        _calls = new PendingCalls(settings, _contacts, () => Now) { LastId = arrivals.LastId };
+        _calls = new PendingCalls(settings, _contacts, () => Now, GroupTimer.Of(Context.System, () => Timers)) { LastId = arrivals.LastId };
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionClosed));
         Receive<CallQueue>(_ => OnCallsArrived());
@@ -49,6 +49,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Receive<StatusAnswer>(answer => OnStatus(answer, new AnswerSource(Sender, Sender.Path)));
         Receive<Relayed>(OnRelayed);
         Receive<BackoffEnded>(_ => SendWaiting());
+        Receive<GroupTimer>(_ => SendWaiting());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
         Receive<RefreshMembers>(_ => _contacts.AskForStatus(Now, only: null));
         Receive<ConnectionEnded>(ended => OnConnectionEnded(ended.Node));

@@ -9,13 +9,19 @@ namespace AkkaRaft.Client;
 /// </summary>
 /// <param name="capacityBytes">The most memory for the requests that wait for one window.</param>
 /// <param name="drop">Rejects a request that was never sent.</param>
-internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
+/// <param name="wake">Calls <see cref="StartInto"/> again after a delay. Without it, commands do not wait for each other.</param>
+internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop, Action<TimeSpan>? wake = null)
 {
     /// <summary>Remote actors choose the names of the types, so further ones share a window.</summary>
     private const int MaxWindows = 256;
 
     private readonly Dictionary<int, RequestQueue<T>> _byKind = [];
     private readonly List<RequestQueue<T>> _queues = [];
+    private readonly GroupCommit _group = new();
+
+    /// <summary>The queue of the commands that are not urgent.</summary>
+    private RequestQueue<T>? _commands;
+    private TimeSpan? _wakesAt;
 
     /// <summary>The number of waiting requests.</summary>
     public int Count
@@ -73,6 +79,11 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
         queue = new RequestQueue<T>(capacityBytes, drop);
         _byKind.Add(kind, queue);
         _queues.Add(queue);
+        if (request is ProposeRequest { IsUrgent: false })
+        {
+            _commands = queue;
+        }
+
         return queue;
     }
 
@@ -81,10 +92,13 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
     {
         foreach (var queue in _queues)
         {
-            while (queue.Next(now) is { } ticket)
+            if (queue == _commands && wake is not null)
             {
-                queue.Start(ticket, now);
-                started.Add(ticket.Request);
+                StartGroup(queue, started, now, wake);
+            }
+            else
+            {
+                Start(queue, started, now);
             }
         }
     }
@@ -92,4 +106,28 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
     public void DropLate(TimeSpan now) => _queues.ForEach(queue => queue.DropLate(now));
 
     public List<T> TakeAll() => [.. _queues.SelectMany(queue => queue.TakeAll())];
+
+    private static void Start(RequestQueue<T> queue, List<T> started, TimeSpan now)
+    {
+        while (queue.Next(now) is { } ticket)
+        {
+            queue.Start(ticket, now);
+            started.Add(ticket.Request);
+        }
+    }
+
+    private void StartGroup(RequestQueue<T> commands, List<T> started, TimeSpan now, Action<TimeSpan> wakeAfter)
+    {
+        if (_group.WaitUntil(commands, now) is not { } until)
+        {
+            var before = started.Count;
+            Start(commands, started, now);
+            _group.OnStarted(started.Count - before, now);
+        }
+        else if (until != _wakesAt)
+        {
+            _wakesAt = until;
+            wakeAfter(until - now);
+        }
+    }
 }

@@ -37,7 +37,7 @@ internal sealed class PendingCalls
     private readonly Dictionary<long, Call> _sent = [];
     private int _shed;
 
-    public PendingCalls(RaftClientSettings settings, IServerView contacts, Func<TimeSpan> clock)
+    public PendingCalls(RaftClientSettings settings, IServerView contacts, Func<TimeSpan> clock, Action<TimeSpan>? wake = null)
     {
         _settings = settings;
         _contacts = contacts;
@@ -45,7 +45,7 @@ internal sealed class PendingCalls
         _session = new SessionKeeper(settings);
         _frames = new FrameCheck(settings);
         _failures = new CallFailures(contacts, _session, _frames, clock);
-        _queued = new FlowControl<Call>(settings.MaxQueuedBytes, OnDropped);
+        _queued = new FlowControl<Call>(settings.MaxQueuedBytes, OnDropped, wake);
     }
 
     public IReadOnlyList<Call> Waiting => _waiting;

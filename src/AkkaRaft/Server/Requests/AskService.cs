@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Client;
 using AkkaRaft.Messages;
 using AkkaRaft.Transport;
 
@@ -31,6 +32,9 @@ internal sealed class AskService(PendingAsks asks, BareMessages bareMessages)
                 return true;
             case CheckBacklog check:
                 asks.Backlog.OnCheck(check);
+                return true;
+            case GroupTimer:
+                asks.SendQueued();
                 return true;
             case CheckAsks:
                 asks.OnCheck();

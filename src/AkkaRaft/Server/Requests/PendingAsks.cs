@@ -34,7 +34,8 @@ internal sealed class PendingAsks(
     public ReplyBacklog Backlog => field ??= new(context, timers, onRejected: () => _shed++);
 
     /// <summary>The requests that wait for room in their windows. Actors cannot be slowed down, so their memory has a limit.</summary>
-    private FlowControl<PendingAsk> Queued => field ??= new(settings.Protocol.MaxUncommittedBytes, OnDropped);
+    private FlowControl<PendingAsk> Queued =>
+        field ??= new(settings.Protocol.MaxUncommittedBytes, OnDropped, GroupTimer.Of(context.System, () => timers));
 
     private TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
 
@@ -113,6 +114,13 @@ internal sealed class PendingAsks(
         {
             Reply(ask, new Raft.StatusReply(status));
         }
+    }
+
+    public void SendQueued()
+    {
+        List<PendingAsk> started = [];
+        Queued.StartInto(started, Now);
+        Send(started);
     }
 
     public void OnCheck()
@@ -199,13 +207,6 @@ internal sealed class PendingAsks(
     {
         _shed++;
         Fail(ask, Rejection.Of(RejectionReason.Overloaded, why));
-    }
-
-    private void SendQueued()
-    {
-        List<PendingAsk> started = [];
-        Queued.StartInto(started, Now);
-        Send(started);
     }
 
     /// <summary>Sends requests. For one that has already failed, fetches the server's status instead, for the error message.</summary>

@@ -1,0 +1,91 @@
+namespace AkkaRaft.Core.Admission;
+
+/// <summary>
+/// Decides how long a busy client's commands wait for each other, so that they share one round of replication. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// A round costs each server a sync, however few commands it has. Callers that were answered together send their next commands a little
+/// apart, so without a wait they split up into ever more rounds. Commands therefore wait for the round in progress, and then for the
+/// callers that it has answered. A lone caller never waits, and neither does a burst on an idle client.
+/// </remarks>
+internal sealed class GroupCommit
+{
+    /// <summary>The longest wait for a round in progress. On a long link or a slow disk, rounds must overlap.</summary>
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>With this much, a round's fixed cost hardly matters, and overlapping rounds are faster.</summary>
+    public const int FullBytes = 128 << 10;
+
+    /// <summary>For how many rounds nobody waits for callers, after they have not come back.</summary>
+    public const int RoundsAfterMiss = 32;
+
+    private TimeSpan _sentAt;
+    private int _roundSize;
+    private int _roundsToSkip;
+    private Awaited? _awaited;
+
+    /// <summary>Returns until when the queued commands wait, or null if they may start. Call it after each arrival and answer.</summary>
+    public TimeSpan? WaitUntil<T>(RequestQueue<T> commands, TimeSpan now)
+    {
+        var queued = commands.Count;
+        var inProgress = commands.InProgress;
+        if (inProgress == 0 && _roundSize > 0)
+        {
+            EndRound(queued, now);
+        }
+
+        if (queued == 0 || commands.SizeBytes >= FullBytes)
+        {
+            return null;
+        }
+
+        if (inProgress > 0)
+        {
+            var isBusy = _sentAt - commands.AnsweredAt < MaxDelay;
+            return isBusy && now < _sentAt + MaxDelay ? _sentAt + MaxDelay : null;
+        }
+
+        if (_awaited is not { } awaited || queued >= awaited.Queued + awaited.Callers)
+        {
+            return null;
+        }
+
+        if (now < awaited.Until)
+        {
+            return awaited.Until;
+        }
+
+        // Independent callers arrive at their own pace. A wait would only add to their latency.
+        if (queued - awaited.Queued < awaited.Callers * 3 / 4.0)
+        {
+            _roundsToSkip = RoundsAfterMiss;
+        }
+
+        return null;
+    }
+
+    /// <summary>Records how many commands have started after <see cref="WaitUntil"/> has returned null.</summary>
+    public void OnStarted(int count, TimeSpan now)
+    {
+        if (count == 0)
+        {
+            return;
+        }
+
+        _sentAt = now;
+        _roundSize += count;
+        _awaited = null;
+    }
+
+    private void EndRound(int queued, TimeSpan now)
+    {
+        // A wait that is longer than a round costs more than the round that it saves.
+        var roundTrip = now - _sentAt;
+        _awaited = _roundsToSkip > 0 ? null : new Awaited(_roundSize, queued, now + (roundTrip < MaxDelay ? roundTrip : MaxDelay));
+        _roundsToSkip = Math.Max(0, _roundsToSkip - 1);
+        _roundSize = 0;
+    }
+
+    /// <summary>The callers that a round has answered, and how many commands of others were waiting then.</summary>
+    private readonly record struct Awaited(int Callers, int Queued, TimeSpan Until);
+}
