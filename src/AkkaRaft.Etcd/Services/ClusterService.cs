@@ -77,7 +77,7 @@ internal static class ClusterService
             await member.Store.CatchUpAsync();
         }
 
-        var status = await member.StatusAsync();
+        var status = await member.RecentStatusAsync();
         var members = status.Members.Select(each => new Member
         {
             ID = LocalMember.IdOf(each.Id),

@@ -11,15 +11,14 @@ namespace AkkaRaft.Etcd.Services;
 /// <summary>This server as a member of an etcd cluster: its id, its status, and its client of the store.</summary>
 internal sealed class LocalMember(LocalStore local) : IDisposable
 {
-    // Every call with the header hasleader needs the status, so calls share a recent one.
+    // A status costs the server more than a read, and every call with the header hasleader needs it. So calls share a recent one.
     private const int StatusMaxAgeMilliseconds = 250;
 
     // etcdctl prints ids in hexadecimal without padding. This bit makes them all 16 digits long, and never 0.
     private const ulong FullLengthBit = 1UL << 60;
 
     private readonly Lock _gate = new();
-    private Task<RaftStatus>? _recentStatus;
-    private long _statusAskedAt;
+    private RecentStatus? _recent;
 
     public ulong Id { get; } = IdOf(local.Server.Settings.ServerId);
 
@@ -51,26 +50,40 @@ internal sealed class LocalMember(LocalStore local) : IDisposable
 
     public Task<RaftStatus> StatusAsync() => RaftClient.StatusAsync(Store.Contact);
 
+    /// <summary>Returns a status with the current members, leader and indexes. Its other parts may be a moment old.</summary>
+    public async ValueTask<RaftStatus> RecentStatusAsync()
+    {
+        var status = await SharedStatusAsync();
+        return status.DownReason is null && Availability.Progress is { } now
+            ? status with { CommitIndex = now.CommitIndex, LastApplied = now.LastApplied }
+            : status;
+    }
+
     public async Task<bool> HasLeaderAsync()
     {
-        var status = await RecentStatusAsync();
+        var status = await SharedStatusAsync();
         return status.Leader is not null;
     }
 
     public void Dispose() => Store.Dispose();
 
-    private Task<RaftStatus> RecentStatusAsync()
+    private Task<RaftStatus> SharedStatusAsync()
     {
         lock (_gate)
         {
             var now = Environment.TickCount64;
-            if (_recentStatus is null || now - _statusAskedAt > StatusMaxAgeMilliseconds)
+            var progress = Availability.Progress;
+            var refusal = Availability.Refusal;
+            if (_recent is not { } recent || now - recent.AskedAt > StatusMaxAgeMilliseconds || refusal != recent.Refusal
+                || progress?.HasMembersAndLeaderOf(recent.Progress) != true)
             {
-                _recentStatus = StatusAsync();
-                _statusAskedAt = now;
+                _recent = new RecentStatus(StatusAsync(), now, progress, refusal);
             }
 
-            return _recentStatus;
+            return _recent.Status;
         }
     }
+
+    /// <summary>A status, and what the server had published when it was asked for.</summary>
+    private sealed record RecentStatus(Task<RaftStatus> Status, long AskedAt, ServerProgress? Progress, string? Refusal);
 }

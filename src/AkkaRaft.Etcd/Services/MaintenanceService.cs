@@ -21,7 +21,7 @@ internal static class MaintenanceService
     public static async ValueTask<StatusResponse> StatusAsync(EtcdCall call, StatusRequest request)
     {
         call.Store.KeepAlive(call.Token);
-        var status = await call.Member.StatusAsync();
+        var status = await call.Member.RecentStatusAsync();
         var store = call.Member.Local.Status();
 
         // JSON omits a size of 0, and clients expect the field.

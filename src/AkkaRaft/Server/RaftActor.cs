@@ -23,6 +23,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
     private readonly ServerSetup _setup;
     private readonly ServerContext _server;     // What all parts share: a view of the protocol, the clock and the logger.
     private readonly ServerParts _parts;
+    private readonly ServerAvailability _availability;
     private readonly IReplica? _replica;        // Null, unless this is one of the many servers on a region's node.
     private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;
@@ -36,6 +37,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         JournalPluginId = settings.JournalPluginId;
         SnapshotPluginId = settings.SnapshotPluginId;
         _setup = setup;
+        _availability = availability;
         _replica = setup.Replica;
         _server = new ServerContext(Context, settings.ServerId, Timers)
         {
@@ -294,6 +296,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
 
         // A region's node must know of a change before the peers do.
         _replica?.ReportIfChanged();
+        _availability.OnStep(_server.Protocol);
         for (var i = 0; i < effects.Count; i++)
         {
             CarryOut(effects[i]);

@@ -1,3 +1,7 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.StateMachines;
 
 /// <summary>
@@ -11,12 +15,27 @@ internal sealed class ServerAvailability
     private readonly Lock _gate = new();
     private volatile CancellationTokenSource _serving = new();
     private volatile string? _refusal;
+    private volatile ServerProgress? _progress;
 
     /// <summary>Why clients must go to another server; null while this one serves.</summary>
     public string? Refusal => _refusal;
 
     /// <summary>A token that is canceled once the server stops serving. It is already canceled if the server does not serve now.</summary>
     public CancellationToken Ended => _serving.Token;
+
+    /// <summary>The server's latest step. It is set before that step's effects, so it is never older than the state machine.</summary>
+    public ServerProgress? Progress => _progress;
+
+    /// <summary>Updates <see cref="Progress"/>. Only the server's actor calls this.</summary>
+    public void OnStep(ProtocolView protocol)
+    {
+        var configuration = protocol.Configuration;
+        if (_progress is not { } last || !ReferenceEquals(last.Configuration, configuration) || last.Leader != protocol.Leader
+            || last.Term != protocol.CurrentTerm || last.CommitIndex != protocol.CommitIndex || last.LastApplied != protocol.LastApplied)
+        {
+            _progress = new(configuration, protocol.CurrentTerm, protocol.Leader, protocol.CommitIndex, protocol.LastApplied);
+        }
+    }
 
     public void Refuse(string why)
     {
@@ -40,4 +59,12 @@ internal sealed class ServerAvailability
             }
         }
     }
+}
+
+/// <summary>The parts of a server's status that must never be outdated.</summary>
+internal sealed record ServerProgress(
+    ClusterConfiguration Configuration, Term Term, ServerId? Leader, LogIndex CommitIndex, LogIndex LastApplied)
+{
+    public bool HasMembersAndLeaderOf(ServerProgress? other) =>
+        other is not null && ReferenceEquals(Configuration, other.Configuration) && Term == other.Term && Leader == other.Leader;
 }

@@ -26,6 +26,8 @@ internal sealed class Stubs(string url) : IDisposable
 
     public Auth.AuthClient Auth => new(_channel);
 
+    public Etcdserverpb.Cluster.ClusterClient Cluster => new(_channel);
+
     public Maintenance.MaintenanceClient Maintenance => new(_channel);
 
     public V3Lockpb.Lock.LockClient Locks => new(_channel);
