@@ -28,45 +28,65 @@ internal sealed class ReadBarrier(LocalStore local, RaftClient client, string co
         {
             if (_isRunning)
             {
-                _nextRound ??= NewRound();
+                _nextRound ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
                 return _nextRound.Task;
             }
 
             _isRunning = true;
-            var round = NewRound();
-            _ = RunRoundsAsync(round);
-            return round.Task;
+        }
+
+        return RunFirstRoundAsync();
+    }
+
+    /// <summary>This round has one caller, who continues on its thread. A shared round costs one more thread switch.</summary>
+    private async Task RunFirstRoundAsync()
+    {
+        try
+        {
+            await ReadAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _ = RunSharedRoundsAsync();
         }
     }
 
-    private static TaskCompletionSource NewRound() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private async Task RunRoundsAsync(TaskCompletionSource? round)
+    private async Task RunSharedRoundsAsync()
     {
-        while (round is not null)
+        while (true)
         {
-            var gate = local.Current.Gate;
-            Task read = client.CallAsync(new Call(new QueryRequest(null, Consistency.LinearizableLocal), contact), default);
-            await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (read.IsCompletedSuccessfully)
-            {
-                _caughtUp = gate;
-            }
-
-            round.SetFromTask(read);
-
-            // Let queued requests run first, so that more reads share the next round trip. A lone read queues only its own continuation.
+            // Let queued requests run first, so that more reads share the next round trip.
             for (var yields = 0; yields < MaxYieldsBetweenRounds && ThreadPool.PendingWorkItemCount > 1; yields++)
             {
                 await Task.Yield();
             }
 
-            lock (_gate)
+            if (TakeNextRound() is not { } round)
             {
-                round = _nextRound;
-                _nextRound = null;
-                _isRunning = round is not null;
+                return;
             }
+
+            var read = ReadAsync();
+            await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            round.SetFromTask(read);
         }
+    }
+
+    private TaskCompletionSource? TakeNextRound()
+    {
+        lock (_gate)
+        {
+            var round = _nextRound;
+            _nextRound = null;
+            _isRunning = round is not null;
+            return round;
+        }
+    }
+
+    private async Task ReadAsync()
+    {
+        var gate = local.Current.Gate;
+        await client.CallAsync(new Call(new QueryRequest(null, Consistency.LinearizableLocal), contact), default).ConfigureAwait(false);
+        _caughtUp = gate;
     }
 }
