@@ -310,7 +310,7 @@ public sealed class KeyValueClient : IDisposable
     /// <exception cref="LeaseLostException">The lease does not exist.</exception>
     public async Task<TimeSpan> KeepLeaseAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
-        var response = await Connection.ProposeAsync(new KeepLeaseAlive { Id = lease }, cancellationToken).ConfigureAwait(false);
+        var response = await Connection.KeepAliveAsync(lease, cancellationToken).ConfigureAwait(false);
         return new TimeSpan(WithLease(response, lease).As<LeaseState>().TimeToLive);
     }
 

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
@@ -112,6 +113,11 @@ public sealed class KeyValueStore
             return Acceptance.No($"an imported key has a revision or a version above {StoreImport.MaxNumber}");
         }
 
+        if (request.Body is KeepLeasesAlive { Ids.Count: > SharedRenewals.MaxLeases })
+        {
+            return Acceptance.No($"one command renews at most {SharedRenewals.MaxLeases} leases");
+        }
+
         return StoreMessages.Find(request.Body) is { IsAccepted: true } ? Acceptance.Yes : NoCommand(request.Body);
     }
 
@@ -207,6 +213,9 @@ public sealed class KeyValueStore
     void IAttachedStateMachine.CheckSettings(Config config) => ConfiguredLimits.In(config);
 
     void IAttachedStateMachine.FollowFormat(Func<int> format) => State.ClusterFormat = format;
+
+    int IAttachedStateMachine.FormatFor(object command) =>
+        command is StoreRequest { Body: KeepLeasesAlive } ? ClusterFormat.SharedRenewals : 0;
 
     void IAttachedStateMachine.Attach(LocalServer server)
     {

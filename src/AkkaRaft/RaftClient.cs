@@ -48,6 +48,9 @@ public sealed class RaftClient : IDisposable
     /// </summary>
     public long History => _route.History;
 
+    /// <inheritdoc cref="ICallRoute.Format" />
+    internal int Format => _route.Format;
+
     /// <summary>The clock for your own delays and deadlines around requests: the machine's, or the virtual one in a spec.</summary>
     /// <remarks>The virtual clock does not support periodic timers.</remarks>
     public TimeProvider TimeProvider => (System.Scheduler as ITaskRunner)?.Clock ?? TimeProvider.System;

@@ -29,6 +29,9 @@ internal static class ClusterFormat
     /// <summary>A build that reads this format takes large entries and large messages of clients in parts, and sends receipts.</summary>
     public const int Parts = 5;
 
+    /// <summary>From this format on, one command of the key-value store can renew several leases.</summary>
+    public const int SharedRenewals = 5;
+
     /// <summary>The latest format that this build reads.</summary>
     public const int Latest = 5;
 

@@ -82,6 +82,15 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         return Header(response.OrThrow().Revision);
     }
 
+    /// <summary>Throws unless the caller may send a command.</summary>
+    public async ValueTask RequireAdmittedAsync(IMessage command)
+    {
+        if (await WhyRefusedAsync(command) is { } error)
+        {
+            throw EtcdErrors.Of(error);
+        }
+    }
+
     public ValueTask<StoreResponse> QueryAsync(IMessage query) => Store.QueryAsync(query, Token);
 
     /// <summary>Checks with a linearizable read that the caller is root. The gate has asked only this member, which may lag.</summary>
@@ -95,17 +104,19 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         }
     }
 
-    /// <summary>Checks the caller's permission on this member, and then commits the command or logs the refusal.</summary>
+    private async ValueTask<StoreResponse> WriteIfAdmittedAsync(IMessage command) =>
+        await WhyRefusedAsync(command) is { } error ? new StoreResponse(error, Revision: 0) : await Store.WriteAsync(command, Caller);
+
+    /// <summary>Checks the caller's permission on this member, and logs a refusal.</summary>
     /// <remarks>The leader would refuse the command too, but only this member knows the caller's address.</remarks>
-    private async ValueTask<StoreResponse> WriteIfAdmittedAsync(IMessage command)
+    private async ValueTask<StoreError?> WhyRefusedAsync(IMessage command)
     {
         var admission = await Store.CheckAsync(command, Token);
-        if (admission.Error is not { } error)
+        if (admission.Error is { } error)
         {
-            return await Store.WriteAsync(command, Caller);
+            LogRefusal(error, admission.Login);
         }
 
-        LogRefusal(error, admission.Login);
-        return new StoreResponse(error, Revision: 0);
+        return admission.Error;
     }
 }

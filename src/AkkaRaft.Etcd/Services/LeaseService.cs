@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using AkkaRaft.Etcd.Proto;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 
@@ -18,8 +19,9 @@ internal static class LeaseService
 
     /// <summary>
     /// How many renewals of a stream may be open. Beyond this, the stream stops reading requests until some have been answered.
+    /// etcd's Go client repeats each unanswered renewal twice a second, so a stream that falls behind may never catch up.
     /// </summary>
-    private const int RenewalsInFlight = 256;
+    private const int RenewalsInFlight = 4096;
 
     /// <summary>What etcd reports as the time to live of a lease that does not exist.</summary>
     private const long NoLease = -1;
@@ -66,21 +68,24 @@ internal static class LeaseService
     public static async Task KeepAliveAsync(
         EtcdCall call, IAsyncEnumerable<LeaseKeepAliveRequest> requests, Send<LeaseKeepAliveResponse> send)
     {
-        var renewals = Channel.CreateBounded<Task<LeaseKeepAliveResponse>>(RenewalsInFlight);
-        await using var reading = new RequestPump<LeaseKeepAliveRequest>(
-            requests, (request, stop) => renewals.Writer.WriteAsync(RenewAsync(call, request.ID), stop), ended: renewals.Writer.Complete);
-        await foreach (var renewal in renewals.Reader.ReadAllAsync(call.Ended))
+        var open = Channel.CreateBounded<OpenRenewal>(RenewalsInFlight);
+        await using var reading = new RequestPump<LeaseKeepAliveRequest>(requests, BeginAsync, ended: open.Writer.Complete);
+        await foreach (var (id, renewal) in open.Reader.ReadAllAsync(call.Ended))
         {
-            await send(await renewal);
+            var renewed = await renewal.ResponseAsync(CancellationToken.None);
+            var seconds = renewed.Is(StoreErrors.LeaseNotFound) ? 0 : Seconds(renewed.As<LeaseState>().TimeToLive);
+            var hasMore = open.Reader.TryPeek(out var next) && next.Renewal.Command == renewal.Command;
+            await send(new LeaseKeepAliveResponse { Header = call.Header(renewed.Revision), ID = id, TTL = seconds }, hasMore);
+        }
+
+        async ValueTask BeginAsync(LeaseKeepAliveRequest request, CancellationToken stop)
+        {
+            await call.RequireAdmittedAsync(new KeepLeaseAlive { Id = request.ID });
+            await open.Writer.WriteAsync(new OpenRenewal(request.ID, call.Store.Renewals.Add(request.ID, call.Token)), stop);
         }
     }
 
-    private static async Task<LeaseKeepAliveResponse> RenewAsync(EtcdCall call, long id)
-    {
-        var renewed = await call.WriteAsync(new KeepLeaseAlive { Id = id });
-        var seconds = renewed.Is(StoreErrors.LeaseNotFound) ? 0 : Seconds(renewed.As<LeaseState>().TimeToLive);
-        return new LeaseKeepAliveResponse { Header = call.Header(renewed.Revision), ID = id, TTL = seconds };
-    }
-
     private static long Seconds(long ticks) => ticks / TimeSpan.TicksPerSecond;
+
+    private readonly record struct OpenRenewal(long Id, Renewal Renewal);
 }

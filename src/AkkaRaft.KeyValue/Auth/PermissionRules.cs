@@ -31,6 +31,7 @@ internal sealed class PermissionRules(AuthState state, LeaseTable leases)
             DeleteRangeRequest delete => MayWrite(name, new(delete.Key, delete.RangeEnd), delete.PrevKv),
             TxnRequest txn => AllowsTransaction(name, txn),
             KeepLeaseAlive keep => user.Roles.Count > 0 && CoversLease(name, Access.Write, keep.Id),
+            KeepLeasesAlive keep => user.Roles.Count > 0 && keep.Ids.All(id => CoversLease(name, Access.Write, id)),
             ListLeases => user.Roles.Count > 0,
             RevokeLease revoke => CoversLease(name, Access.Write, revoke.Id),
             GetLease get => !get.WithKeys || CoversLease(name, Access.Read, get.Id),

@@ -54,6 +54,7 @@ internal sealed class LocalClient : IDisposable
         };
         RaftClient = RaftClient.Create(server.System, settings, [Contact]);
         _connection = new StoreConnection(RaftClient);
+        Renewals = new SharedRenewals(RaftClient, (command, token, _) => WriteAsync(command, new Caller(token, Flow: 0, Timeout)).AsTask());
         _barrier = new ReadBarrier(local, RaftClient, Contact);
         _supervisor = server.System.ActorSelection(server.Supervisor);
 
@@ -64,6 +65,8 @@ internal sealed class LocalClient : IDisposable
     public LocalStore Local { get; }
 
     public RaftClient RaftClient { get; }
+
+    public SharedRenewals Renewals { get; }
 
     /// <summary>The path of the local server.</summary>
     public string Contact { get; }

@@ -17,6 +17,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
 {
     private readonly Lock _gate = new();
     private readonly HashSet<Secret> _renewing = [];
+    private SharedRenewals? _leases;
     private long _lastWriteHistory;
     private Task _login = Task.CompletedTask;
     private volatile string _token = "";
@@ -69,6 +70,14 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
             await LoginForCommandAsync(user, request.Token, cancellationToken).ConfigureAwait(false);
             hasLoggedIn = true;
         }
+    }
+
+    public ValueTask<StoreResponse> KeepAliveAsync(long lease, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var renewals = LazyInitializer.EnsureInitialized(
+            ref _leases, () => new SharedRenewals(client, (command, _, abandoned) => ProposeAsync(command, abandoned)));
+        return renewals.Add(lease).ResponseAsync(cancellationToken);
     }
 
     public async Task<StoreResponse> QueryAsync(

@@ -20,8 +20,9 @@ internal static class CommandPrinter
 
     public static JsonObject ToJson(IMessage command)
     {
-        var concernsAuth = command is not (PutRequest or TxnRequest or CompactionRequest or GrantLease or KeepLeaseAlive or RevokeLease
-            or StoreLimits or SetAlarm or PublishMember or InitialLimits or BeginImport or ImportPart or FinishImport or CancelImport);
+        var concernsAuth = command is not (PutRequest or TxnRequest or CompactionRequest or GrantLease or KeepLeaseAlive or KeepLeasesAlive
+            or RevokeLease or StoreLimits or SetAlarm or PublishMember or InitialLimits or BeginImport or ImportPart or FinishImport
+            or CancelImport);
         return ToJson(command, field => !concernsAuth || ShownInAuthCommands.Contains(field.Name));
     }
 

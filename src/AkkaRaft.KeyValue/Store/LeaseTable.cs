@@ -77,8 +77,12 @@ internal sealed class LeaseTable
 
     public void Put(long id, StoredLease lease)
     {
-        Remove(id);
-        ById = ById.Add(id, lease);
+        if (ById.TryGetValue(id, out var former))
+        {
+            Forget(id, former);
+        }
+
+        ById = ById.SetItem(id, lease);
         Hash += HashOf(id, lease);
         _deadlines.Add(new Deadline(lease.ExpiresAt, id));
     }
@@ -88,8 +92,7 @@ internal sealed class LeaseTable
         if (ById.TryGetValue(id, out var lease))
         {
             ById = ById.Remove(id);
-            Hash -= HashOf(id, lease);
-            _deadlines.Remove(new Deadline(lease.ExpiresAt, id));
+            Forget(id, lease);
         }
     }
 
@@ -139,6 +142,12 @@ internal sealed class LeaseTable
             var lease = ById[id];
             Put(id, lease with { ExpiresAt = now + lease.TimeToLive });
         }
+    }
+
+    private void Forget(long id, StoredLease lease)
+    {
+        Hash -= HashOf(id, lease);
+        _deadlines.Remove(new Deadline(lease.ExpiresAt, id));
     }
 
     private static UInt128 HashOf(long id, StoredLease lease) => Hashes.Of(id, lease.TimeToLive, lease.ExpiresAt);

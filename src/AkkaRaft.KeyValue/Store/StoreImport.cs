@@ -29,7 +29,7 @@ internal sealed class StoreImport(StoreState state)
     /// <summary>Whether a request must wait for the end of the import.</summary>
     public static bool Blocks(IMessage request) => request
         is RangeRequest or PutRequest or TxnRequest or WatchKeys or CompactionRequest
-        or GrantLease or KeepLeaseAlive or RevokeLease or GetLease or ListLeases;
+        or GrantLease or KeepLeaseAlive or KeepLeasesAlive or RevokeLease or GetLease or ListLeases;
 
     public IMessage Begin(long id)
     {

@@ -24,7 +24,7 @@ internal sealed record StoreRequest(IMessage Body, Secret Token = default) : IKe
     bool IUserRequest.IsLogin => Body is Login;
 
     /// <summary>Leases and logins expire unless they are renewed in time.</summary>
-    public bool IsUrgent { get => field || Body is KeepLeaseAlive or CheckToken; init; }
+    public bool IsUrgent { get => field || Body is KeepLeaseAlive or KeepLeasesAlive or CheckToken; init; }
 
     string INamedRequest.Name => Body.Descriptor.Name;
 

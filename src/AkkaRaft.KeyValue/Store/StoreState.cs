@@ -126,6 +126,9 @@ internal sealed class StoreState
     public IMessage KeepAlive(long id) =>
         Leases.Find(id, Metadata.Now) is { } lease ? Leases.Start(id, lease.TimeToLive) : StoreErrors.LeaseNotFound;
 
+    public IMessage KeepAlive(IEnumerable<long> ids) =>
+        new LeasesKeptAlive { TimesToLive = { ids.Select(id => KeepAlive(id) is LeaseState lease ? lease.TimeToLive : 0) } };
+
     /// <summary>Ends a lease and removes its keys. If they are too many for one step, later time entries remove the rest.</summary>
     public IMessage Revoke(long id)
     {

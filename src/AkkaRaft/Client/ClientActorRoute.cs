@@ -29,6 +29,8 @@ internal sealed class ClientActorRoute : ICallRoute
 
     public long History => _leader.History;
 
+    public int Format => _leader.Format;
+
     public IActorRef Actor { get; }
 
     public static string PathOf(string contactPoint, string? name)

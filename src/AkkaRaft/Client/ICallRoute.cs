@@ -8,6 +8,9 @@ internal interface ICallRoute : IDisposable
     /// <inheritdoc cref="RaftClient.History" />
     long History { get; }
 
+    /// <summary>The cluster's format according to the latest status, or 0 if that is not known. Any thread can read this.</summary>
+    int Format => 0;
+
     /// <summary>The actor that sends the calls.</summary>
     IActorRef Actor { get; }
 

@@ -10,10 +10,14 @@ internal sealed class KnownLeader(HistoryChoice histories)
 {
     private Leadership? _disconnected;
     private long _history;
+    private volatile int _format;
     private IReadOnlyList<RaftMember> _members = [];
 
     /// <summary>The chosen <c>RaftStatus.History</c>, or 0. Any thread may read it.</summary>
     public long History => Volatile.Read(ref _history);
+
+    /// <inheritdoc cref="ICallRoute.Format" />
+    public int Format => _format;
 
     /// <summary>Whether a server has reported another history, and the client has yet to find out which one works.</summary>
     public bool IsInDoubt => histories.IsInDoubt;
@@ -85,6 +89,7 @@ internal sealed class KnownLeader(HistoryChoice histories)
         if (status.History != 0 && status.History == histories.Current && voters.Length > 0)
         {
             _members = status.Members;
+            _format = status.Format ?? 0;
         }
 
         var former = Interlocked.Exchange(ref _history, histories.Current);

@@ -24,6 +24,9 @@ internal interface IAttachedStateMachine : IHasStateFormat
     {
     }
 
+    /// <summary>The format that the cluster needs before a decoded command may enter its log; 0 for any. Thread-safe.</summary>
+    int FormatFor(object command) => 0;
+
     /// <summary>Tells this instance that it has become the server's state.</summary>
     void Attach(LocalServer server);
 

@@ -92,6 +92,9 @@ internal abstract class MixedCluster(ReleasedBuild released, int size) : IAsyncD
     /// <summary>Waits until any one founder may stop.</summary>
     public virtual Task AwaitHealthAsync() => Task.WhenAll(Groups.Select(group => group.AwaitHealthAsync()));
 
+    /// <summary>Asserts that today's client can do without the commands that the released build does not read.</summary>
+    public virtual Task AssertNewCommandsWaitAsync(bool isLeaderUpgraded) => Task.CompletedTask;
+
     public Build BuildOf(int node) => _builds[node];
 
     /// <summary>Waits until an upgraded node warns that another one has an older format, or until it no longer does.</summary>

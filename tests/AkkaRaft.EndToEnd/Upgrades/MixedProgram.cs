@@ -1,4 +1,6 @@
+using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Node.Connection;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Upgrades;
 
@@ -12,6 +14,20 @@ internal sealed class MixedProgram(ReleasedBuild released) : MixedServers(releas
     protected override string ClientKind => "store";
 
     public override IReadOnlyList<string> DataDirectoriesOf(int node) => [Path.Combine(Folder, "data", $"node{node}")];
+
+    public override async Task AssertNewCommandsWaitAsync(bool isLeaderUpgraded)
+    {
+        await using var session = ClusterConnection.Start([.. Founders.Select(ContactOf)], Eventually.Timeout);
+        var lease = await session.KeyValue.GrantLeaseAsync(TimeSpan.FromMinutes(1));
+        var renewed = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => session.KeyValue.KeepLeaseAliveAsync(lease.Id)));
+        Assert.All(renewed, timeToLive => Assert.Equal(lease.TimeToLive, timeToLive));
+        if (isLeaderUpgraded)
+        {
+            var shared = new KeepLeasesAlive { Ids = { lease.Id } };
+            var rejection = await Assert.ThrowsAsync<ProposalRejectedException>(() => session.KeyValue.ProposeAsync(shared, default));
+            Assert.Contains("upgrade all members", rejection.Message);
+        }
+    }
 
     protected override string[] ArgumentsOf(int node)
     {

@@ -53,6 +53,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
         Assert.Contains($"up to format {OldestFormat}", (await cluster.RunAsync(Build.Today, cluster.StatusCommand)).AssertSucceeded());
         (await cluster.RunAsync(Build.Released, cluster.StatusCommand)).AssertSucceeded();
+        await cluster.AssertNewCommandsWaitAsync(isLeaderUpgraded: upgraded.Contains(leader));
 
         var statuses = await Task.WhenAll(cluster.Groups.SelectMany(group => group.Nodes.Intersect(upgraded).Select(group.StatusAsync)));
         Assert.All(statuses, status => Assert.Equal((OldestFormat, ClusterFormat.Latest), (status.Format, status.LatestFormat)));

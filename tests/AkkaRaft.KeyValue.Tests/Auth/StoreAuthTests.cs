@@ -93,13 +93,16 @@ public sealed class StoreAuthTests
         _store.Set("c", "v", lease);
         _store.Set("f", "v", lease);
         _store.Apply(new KeepLeaseAlive { Id = lease }).OrThrow();
+        _store.Apply(new KeepLeasesAlive { Ids = { empty, lease } }).OrThrow();
 
         AsRoot(Put("g", "v", lease));
         _store.AssertRefused(StoreErrors.Denied, new KeepLeaseAlive { Id = lease });
+        _store.AssertRefused(StoreErrors.Denied, new KeepLeasesAlive { Ids = { empty, lease } });
 
         AsRoot(new AddUser { Name = "bob", Password = Hash("secret") });
         LogIn("bob");
         _store.AssertRefused(StoreErrors.Denied, new KeepLeaseAlive { Id = empty });
+        _store.AssertRefused(StoreErrors.Denied, new KeepLeasesAlive { Ids = { empty } });
     }
 
     [Fact]

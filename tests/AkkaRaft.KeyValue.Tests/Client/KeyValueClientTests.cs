@@ -193,6 +193,28 @@ public sealed class KeyValueClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lease_that_its_user_may_not_renew_does_not_fail_the_renewals_next_to_it()
+    {
+        var leases = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _client.GrantLeaseAsync(TimeSpan.FromHours(1))));
+        await _client.SetAsync("of root", "v", leases[^1].Id);
+        var password = await Passwords.HashAsync("secret", default);
+        await _client.ProposeAsync(new AuthRoleAddRequest { Name = "guest" }, default);
+        foreach (var name in new[] { "root", "guest" })
+        {
+            await _client.ProposeAsync(new AddUser { Name = name, Password = password }, default);
+            await _client.ProposeAsync(new AuthUserGrantRoleRequest { User = name, Role = name }, default);
+        }
+
+        await _client.ProposeAsync(new EnableAuth { Secret = "shared" }, default);
+        var guest = _client.WithUser("guest", "secret");
+
+        var renewals = leases.Select(lease => guest.KeepLeaseAliveAsync(lease.Id)).ToArray();
+
+        await AssertRefusedAsync(KeyValueError.PermissionDenied, renewals[^1]);
+        Assert.All(await Task.WhenAll(renewals[..^1]), timeToLive => Assert.Equal(TimeSpan.FromHours(1), timeToLive));
+    }
+
+    [Fact]
     public async Task A_client_with_a_user_logs_in_whenever_the_store_requires_it()
     {
         var root = _client.WithUser("root", "secret");

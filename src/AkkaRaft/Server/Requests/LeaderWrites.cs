@@ -219,7 +219,7 @@ internal sealed class LeaderWrites(
             request.Decoded = stateMachines.Decode(command, isCommand: true);
             return stateMachines.Accepts(request.Decoded).Reason is { } reason
                 ? Rejection.Of(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
-                : WhyVersionForbids(request.Decoded);
+                : WhyFormatForbids(request.Decoded) ?? WhyVersionForbids(request.Decoded);
         }
         catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
         {
@@ -241,6 +241,14 @@ internal sealed class LeaderWrites(
             var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
             return Rejection.Of(RejectionReason.InvalidCommand, why);
         }
+    }
+
+    private Rejection? WhyFormatForbids(object command)
+    {
+        var format = server.Protocol.Configuration.Format;
+        return stateMachines.Attached?.FormatFor(command) is { } needed && needed > format
+            ? Rejection.Of(RejectionReason.InvalidCommand, $"it needs format {needed}, and the cluster has {format}: upgrade all members")
+            : null;
     }
 
     private Rejection? WhyVersionForbids(object command)
