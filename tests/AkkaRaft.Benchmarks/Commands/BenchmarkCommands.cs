@@ -20,6 +20,7 @@ internal static class BenchmarkCommands
     {
         var root = new RootCommand("Measures AkkaRaft beside etcd on this machine. Without a command it runs `compare`.")
         {
+            FeaturesCommand.Create(),
             CompareCommand.Create(),
             EtcdApiCommand.Create(),
             FailoverCommand.Create(),

@@ -45,9 +45,9 @@ internal sealed class PersistenceCommand
         using var database = new PostgresTrio();
         await database.StartAsync(cancellation);
         using var servers = new StoreTrio(parsed.GetValue(_eventLoop));
-        using var onRaft = new Application(servers.Options, cancellation);
-        using var onPostgres = new Application(new PersistenceHostOptions { Database = database.ConnectionString }, cancellation);
-        (string Label, Application Application)[] sides = [(Raft, onRaft), (Postgres, onPostgres)];
+        using var onRaft = new ActorProcess(servers.Options, cancellation);
+        using var onPostgres = new ActorProcess(new PersistenceHostOptions { Database = database.ConnectionString }, cancellation);
+        (string Label, ActorProcess ActorProcess)[] sides = [(Raft, onRaft), (Postgres, onPostgres)];
         foreach (var (_, application) in sides)
         {
             await application.RunAsync(new Fill(RecoveringActors, EventsPerActor));

@@ -111,12 +111,15 @@ internal sealed class SystemOptions
 
     private static string OwnBuild() => Path.Combine(Repository.Root, "src", "AkkaRaft.Node", "bin", "Release", "net10.0", "akkaraft");
 
-    public static string FindEtcd(string program)
+    public static string FindEtcd(string program) => Find(program)
+        ?? throw new BenchmarkException(
+            $"There is no program {program}. Install it (Debian: apt-get install etcd-server etcd-client), or measure AkkaRaft alone"
+            + " with --without-etcd.");
+
+    /// <summary>Returns the file of a program that is given by its path, or by its name on the PATH.</summary>
+    public static string? Find(string program)
     {
         var folders = program.Contains('/') ? [""] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        return folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists)
-            ?? throw new BenchmarkException(
-                $"There is no program {program}. Install it (Debian: apt-get install etcd-server etcd-client), or measure AkkaRaft alone"
-                + " with --without-etcd.");
+        return folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
     }
 }

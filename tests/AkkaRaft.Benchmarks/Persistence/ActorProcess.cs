@@ -4,7 +4,7 @@ using AkkaRaft.Benchmarks.Commands;
 namespace AkkaRaft.Benchmarks.Persistence;
 
 /// <summary>The process that has the persistent actors of one side.</summary>
-internal sealed class Application(PersistenceHostOptions options, CancellationToken cancellation) : IDisposable
+internal sealed class ActorProcess(PersistenceHostOptions options, CancellationToken cancellation) : IDisposable
 {
     private readonly Worker _worker = Worker.OfThisProgram(PersistenceHostCommand.Name, JsonSerializer.Serialize(options));
 
