@@ -182,6 +182,9 @@ public sealed record RaftSettings
     {
         var reader = SettingsReader.WithDefaults(config);
         SettingsChecks.RefuseUnknownKeys(config);
+
+        // The actor system has used this key, unless it has no remoting.
+        reader.Switch(Transport.EventLoopRemoting.Key);
         var settings = new RaftSettings
         {
             ClusterId = reader.Text("akka-raft.cluster-id"),

@@ -77,6 +77,7 @@ public sealed class SettingsTableTests
         new("disk-directory", "\"\"", "\"some/folder\"", []),
         new("min-free-disk", "0", "1024TiB", ["-1", "1025TiB", "16EiB", "much", "\"\""]),
         new("keep-background-gc-alive", "off", "on", Switches),
+        new("event-loop", "off", "on", Switches),
         Dispatcher("dispatcher"),
         Dispatcher("state-machine-dispatcher"),
         new("client.cluster-id", "\"\"", "\"some-cluster\"", []),
