@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Admission;
 /// <remarks>
 /// A round costs each server a sync, however few commands it has. Callers that were answered together send their next commands a little
 /// apart, so without a wait they split up into ever more rounds. Commands therefore wait for the round in progress, and then for the
-/// callers that it has answered. A lone caller never waits, and neither does a burst on an idle client.
+/// callers that it has answered. A client's only caller never waits, and neither does a burst on an idle client.
 /// </remarks>
 internal sealed class GroupCommit
 {

@@ -99,7 +99,8 @@ internal sealed class FeatureRun(FeaturePlan plan, BenchmarkCluster etcd, Featur
     {
         var leader = (await cluster.LoadContactsAsync(cancellation))[0];
         var certificates = cluster.Certificates?.Folder ?? "";
-        return new Worker("", [plan.GoClient, "--endpoint", leader, $"--json={measured == Interface.Json}", "--certificates", certificates]);
+        var usesJson = measured == Interface.Json;
+        return new Worker("", [plan.GoClient, "--endpoint", leader, $"--json={usesJson}", "--certificates", certificates]);
     }
 
     private async Task CompareAsync(Interface measured, Callers ours)
