@@ -16,7 +16,7 @@ internal sealed class PluginFeatures(ActorSystem system)
         ended.Register(() => system.Stop(actor));
         string[] events = [Values.Text(bytes)];
         await actor.Ask<long>(Array.Empty<string>(), Timeout, ended);
-        return () => actor.Ask<long>(events, Timeout);
+        return () => actor.Ask<long>(events, Timeout, CancellationToken.None);
     }
 
     private async Task<Func<Task>> RecoverAsync(int bytes, CancellationToken ended)
