@@ -28,7 +28,8 @@ internal sealed class PluginFeatures(ActorSystem system)
         async Task VisitAsync(string[] events)
         {
             var actor = Start(id);
-            Values.Expect("The number of events", await actor.Ask<long>(events, Timeout), Values.KeysPerRange);
+            var stored = await actor.Ask<long>(events, Timeout, CancellationToken.None);
+            Values.Expect("The number of events", stored, Values.KeysPerRange);
             await actor.GracefulStop(Timeout);
         }
     }

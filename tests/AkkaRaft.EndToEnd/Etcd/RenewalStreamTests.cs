@@ -21,7 +21,8 @@ public sealed class RenewalStreamTests
         await Parallel.ForEachAsync(
             expected.Where(lease => lease.Seconds > 0),
             new ParallelOptions { MaxDegreeOfParallelism = 64 },
-            async (lease, _) => await etcd.Leases.LeaseGrantAsync(new() { ID = lease.Id, TTL = lease.Seconds }));
+            async (lease, stop) =>
+                await etcd.Leases.LeaseGrantAsync(new() { ID = lease.Id, TTL = lease.Seconds }, cancellationToken: stop));
         var before = await etcd.Maintenance.StatusAsync(new());
 
         using var stream = etcd.Leases.LeaseKeepAlive();

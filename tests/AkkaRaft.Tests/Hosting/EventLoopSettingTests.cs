@@ -11,7 +11,9 @@ namespace AkkaRaft.Tests.Hosting;
 
 /// <summary><c>akka-raft.event-loop</c> in a plain node and in a host.</summary>
 [Trait("Lane", "ci")]
+#pragma warning disable CA1001 // xunit calls DisposeAsync.
 public sealed class EventLoopSettingTests : IAsyncLifetime
+#pragma warning restore CA1001
 {
     private const string On = "akka-raft.event-loop = on";
 
