@@ -23,6 +23,8 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
     /// <summary>That certificate in DER, and then any intermediate ones that are known. Empty without a certificate.</summary>
     public IReadOnlyList<byte[]> Chain { get; set; } = [];
 
+    public RenewalFlow Renewals { get; } = new();
+
     /// <summary>Returns a request's connection, or null for a request on one of the host's own ports.</summary>
     public static EtcdConnection? Of(HttpContext http) => http.Features.Get<EtcdConnection>();
 

@@ -69,6 +69,7 @@ internal static class LeaseService
         EtcdCall call, IAsyncEnumerable<LeaseKeepAliveRequest> requests, Send<LeaseKeepAliveResponse> send)
     {
         var open = Channel.CreateBounded<OpenRenewal>(RenewalsInFlight);
+        var connection = EtcdConnection.Of(call.Http)!;
         await using var reading = new RequestPump<LeaseKeepAliveRequest>(requests, BeginAsync, ended: open.Writer.Complete);
         await foreach (var (id, renewal) in open.Reader.ReadAllAsync(call.Ended))
         {
@@ -81,7 +82,8 @@ internal static class LeaseService
         async ValueTask BeginAsync(LeaseKeepAliveRequest request, CancellationToken stop)
         {
             await call.RequireAdmittedAsync(new KeepLeaseAlive { Id = request.ID });
-            await open.Writer.WriteAsync(new OpenRenewal(request.ID, call.Store.Renewals.Add(request.ID, call.Token)), stop);
+            var renewer = new Renewer(call.Token, connection.Renewals.NextFlow(Environment.TickCount64));
+            await open.Writer.WriteAsync(new OpenRenewal(request.ID, call.Store.Renewals.Add(request.ID, renewer)), stop);
         }
     }
 

@@ -54,7 +54,8 @@ internal sealed class LocalClient : IDisposable
         };
         RaftClient = RaftClient.Create(server.System, settings, [Contact]);
         _connection = new StoreConnection(RaftClient);
-        Renewals = new SharedRenewals(RaftClient, (command, token, _) => WriteAsync(command, new Caller(token, Flow: 0, Timeout)).AsTask());
+        Renewals = new SharedRenewals(
+            RaftClient, (command, renewer, _) => WriteAsync(command, new Caller(renewer.Token, renewer.Flow, Timeout)).AsTask());
         _barrier = new ReadBarrier(local, RaftClient, Contact);
         _supervisor = server.System.ActorSelection(server.Supervisor);
 

@@ -2,7 +2,6 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Dispatch;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Messages;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Client;
@@ -21,15 +20,15 @@ internal sealed class RenewalCommand
     /// <summary>The callers that still wait. Until the command is sent, it counts as one of them, because others may join.</summary>
     private int _waiters = 1;
 
-    public RenewalCommand(RaftClient client, Proposer propose, Secret token)
+    public RenewalCommand(RaftClient client, Proposer propose, Renewer renewer)
     {
         _client = client;
-        _propose = command => propose(command, token, _abandoned.Token);
+        _propose = command => propose(command, renewer, _abandoned.Token);
         Ended = client.System.Resumed(_responses.Task);
     }
 
-    /// <summary>Commits a command with a user's token.</summary>
-    public delegate Task<StoreResponse> Proposer(IMessage command, Secret token, CancellationToken cancellationToken);
+    /// <summary>Commits a command.</summary>
+    public delegate Task<StoreResponse> Proposer(IMessage command, Renewer renewer, CancellationToken cancellationToken);
 
     public int Count => _leases.Count;
 

@@ -17,12 +17,12 @@ internal sealed class SharedRenewals(RaftClient client, RenewalCommand.Proposer 
 
     private readonly Lock _gate = new();
 
-    /// <summary>The commands that still take renewals. Each user has its own.</summary>
-    private readonly Dictionary<Secret, RenewalCommand> _open = [];
+    /// <summary>The commands that still take renewals. Each renewer has its own.</summary>
+    private readonly Dictionary<Renewer, RenewalCommand> _open = [];
     private Task _latest = Task.CompletedTask;
 
     /// <summary>Starts to renew a lease.</summary>
-    public Renewal Add(long lease, Secret token = default)
+    public Renewal Add(long lease, Renewer renewer = default)
     {
         RenewalCommand? command;
         Renewal renewal;
@@ -31,9 +31,9 @@ internal sealed class SharedRenewals(RaftClient client, RenewalCommand.Proposer 
         lock (_gate)
         {
             earlier = _latest;
-            if (!_open.Remove(token, out command))
+            if (!_open.Remove(renewer, out command))
             {
-                command = new RenewalCommand(client, propose, token);
+                command = new RenewalCommand(client, propose, renewer);
             }
 
             renewal = command.Add(lease);
@@ -44,7 +44,7 @@ internal sealed class SharedRenewals(RaftClient client, RenewalCommand.Proposer 
             }
             else
             {
-                _open.Add(token, command);
+                _open.Add(renewer, command);
             }
         }
 
@@ -54,27 +54,32 @@ internal sealed class SharedRenewals(RaftClient client, RenewalCommand.Proposer 
         }
         else if (renewal.Place == 0)
         {
-            _ = SendAfterAsync(earlier, command, token);
+            _ = SendAfterAsync(earlier, command, renewer);
         }
 
         return renewal;
     }
 
-    private async Task SendAfterAsync(Task earlier, RenewalCommand command, Secret token)
+    private async Task SendAfterAsync(Task earlier, RenewalCommand command, Renewer renewer)
     {
         await Task.WhenAny(earlier, client.System.DelayAsync(MaxWait, CancellationToken.None)).ConfigureAwait(false);
         lock (_gate)
         {
-            if (_open.GetValueOrDefault(token) != command)
+            if (_open.GetValueOrDefault(renewer) != command)
             {
                 // It has been sent meanwhile.
                 return;
             }
 
-            _open.Remove(token);
+            _open.Remove(renewer);
             _latest = command.Ended;
         }
 
         command.Send();
     }
 }
+
+/// <summary>Those whose renewals can share a command.</summary>
+/// <param name="Token">Their user's token.</param>
+/// <param name="Flow">Their flow. Under overload, each gets an equal share.</param>
+internal readonly record struct Renewer(Secret Token, int Flow);

@@ -80,6 +80,24 @@ public sealed class SharedRenewalTests : LeaseTestKit
     }
 
     [Fact]
+    public async Task Renewals_of_different_flows_do_not_share_a_command()
+    {
+        var client = CreateClient();
+        await Await(client.WhenReadyAsync());
+        List<string> sent = [];
+        var renewals = new SharedRenewals(client, async (command, renewer, stop) =>
+        {
+            sent.Add($"flow {renewer.Flow}: {(command as KeepLeasesAlive)?.Ids.Count ?? 1}");
+            return (await client.ProposeAsync<StoreResponse>(new StoreRequest(command), stop).ConfigureAwait(false)).Result;
+        });
+
+        int[] flows = [1, 1, 2, 1, 2, 2];
+        await Await(Task.WhenAll(flows.Select(flow => renewals.Add(lease: 7, new Renewer(default, flow)).Command.Ended)));
+
+        Assert.Equal(["flow 1: 1", "flow 1: 2", "flow 2: 3"], sent.Order());
+    }
+
+    [Fact]
     public async Task A_command_with_too_many_leases_is_rejected()
     {
         var tooMany = new KeepLeasesAlive { Ids = { Enumerable.Repeat(1L, SharedRenewals.MaxLeases + 1) } };
