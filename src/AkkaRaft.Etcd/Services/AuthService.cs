@@ -138,11 +138,19 @@ internal static class AuthService
 
     private static async Task<ByteString> KeyOfAsync(EtcdCall call, Secret password, ByteString salt, CancellationToken timeout)
     {
-        var lane = LoginLanes[(uint)EtcdConnection.Of(call.Http)!.Address.GetHashCode() % LoginLanes.Length];
+        var connection = EtcdConnection.Of(call.Http)!;
+        var ofAddress = LoginLanes[(uint)connection.Address.GetHashCode() % LoginLanes.Length];
+        return await InLaneAsync(connection.LoginLane, () => InLaneAsync(ofAddress, DeriveAsync, timeout), timeout);
+
+        Task<ByteString> DeriveAsync() => Passwords.KeyOfAsync(call.Member.RaftClient, password, salt, timeout);
+    }
+
+    private static async Task<ByteString> InLaneAsync(SemaphoreSlim lane, Func<Task<ByteString>> hash, CancellationToken timeout)
+    {
         await lane.WaitAsync(timeout);
         try
         {
-            return await Passwords.KeyOfAsync(call.Member.RaftClient, password, salt, timeout);
+            return await hash();
         }
         finally
         {

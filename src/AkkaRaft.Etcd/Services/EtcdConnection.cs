@@ -23,6 +23,12 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
     /// <summary>That certificate in DER, and then any intermediate ones that are known. Empty without a certificate.</summary>
     public IReadOnlyList<byte[]> Chain { get; set; } = [];
 
+    /// <summary>
+    /// Limits the connection's concurrent logins. etcd's Go client logs in for each stream, so a burst of streams would otherwise delay the
+    /// other clients at its address, even while they reconnect to renew their leases.
+    /// </summary>
+    public SemaphoreSlim LoginLane { get; } = new(2);
+
     public RenewalFlow Renewals { get; } = new();
 
     /// <summary>Returns a request's connection, or null for a request on one of the host's own ports.</summary>

@@ -39,6 +39,24 @@ public sealed class RenewalStreamTests
         Assert.InRange(after.RaftIndex - before.RaftIndex, count / 100ul, count / 4ul);
     }
 
+    /// <summary>Regression: clients that reconnected after a failover waited for such a burst, and lost their leases.</summary>
+    [Fact]
+    public async Task A_burst_of_logins_on_one_connection_does_not_hold_up_another_at_the_same_address()
+    {
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1);
+        using var bursting = new Stubs(cluster.EtcdUrls[0]);
+        using var other = new Stubs(cluster.EtcdUrls[0]);
+        await bursting.EnableAuthAsync(loginAs: "root");
+        await other.LoginAsync("root");
+        var burst = Enumerable.Range(0, 40).Select(_ => bursting.LoginAsync("root")).ToList();
+        await await Task.WhenAny(burst);
+
+        await other.LoginAsync("root");
+
+        Assert.InRange(burst.Count(login => login.IsCompleted), 1, burst.Count / 2);
+        await Task.WhenAll(burst);
+    }
+
     [Fact]
     public async Task The_renewals_of_two_users_are_judged_separately()
     {
