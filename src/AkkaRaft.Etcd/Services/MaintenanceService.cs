@@ -18,17 +18,26 @@ internal static class MaintenanceService
     public const string Version = "3.5.30";
     public const string ClusterVersion = "3.5.0";
 
+    /// <summary>The status must be quick even on a member that is cut off.</summary>
+    private static readonly TimeSpan OwnWritesTimeout = TimeSpan.FromMilliseconds(500);
+
     public static async ValueTask<StatusResponse> StatusAsync(EtcdCall call, StatusRequest request)
     {
         call.Store.KeepAlive(call.Token);
+        await call.Store.TrySeeOwnWritesAsync(OwnWritesTimeout);
         var status = await call.Member.RecentStatusAsync();
         var store = call.Member.Local.Status();
+
+        // The server hears of an applied command only after its client may have been answered.
+        var applied = Math.Max(status.LastApplied.Value, store.AppliedIndex);
+        var header = call.Header(store.Revision);
+        header.RaftTerm = Math.Max(header.RaftTerm, (ulong)status.Term.Value);
 
         // JSON omits a size of 0, and clients expect the field.
         var sizeBytes = Math.Max(1, store.SizeBytes);
         return new StatusResponse
         {
-            Header = call.Header(store.Revision),
+            Header = header,
             Version = Version,
             DbSize = sizeBytes,
             DbSizeInUse = sizeBytes,
@@ -38,9 +47,9 @@ internal static class MaintenanceService
             Errors = { ErrorsOf(call.Member, status, store) },
             Leader = status.Leader is { } leader ? LocalMember.IdOf(leader) : 0,
             IsLearner = status.Learners.Contains(status.Server),
-            RaftIndex = (ulong)status.CommitIndex.Value,
-            RaftTerm = (ulong)status.Term.Value,
-            RaftAppliedIndex = (ulong)status.LastApplied.Value,
+            RaftIndex = (ulong)Math.Max(status.CommitIndex.Value, applied),
+            RaftTerm = header.RaftTerm,
+            RaftAppliedIndex = (ulong)applied,
         };
     }
 

@@ -234,6 +234,10 @@ internal sealed class LocalClient : IDisposable
         return passing.IsCompletedSuccessfully;
     }
 
+    /// <summary>Waits for the writes that this client has acknowledged, unless the server cannot get them soon.</summary>
+    public Task TrySeeOwnWritesAsync(TimeSpan timeout) =>
+        Local.Status().AppliedIndex < Volatile.Read(ref _lastWrittenIndex) ? TryCatchUpAsync(timeout) : Task.CompletedTask;
+
     /// <summary>Catches up, retrying for as long as there is no quorum.</summary>
     public async Task WhenCaughtUpAsync(CancellationToken cancellationToken)
     {

@@ -85,6 +85,7 @@ internal sealed class LocalStore : IExtension
             SizeBytes = state.SizeBytes,
             QuotaBytes = state.Metadata.Limits.QuotaBytes,
             IsOutOfSpace = state.Metadata.IsOutOfSpace,
+            AppliedIndex = store.AppliedIndex,
         };
     }
 
@@ -183,7 +184,8 @@ internal sealed class LocalStore : IExtension
 
 /// <summary>The store's figures at one moment. <c>Hash</c> covers all versions of all keys.</summary>
 internal readonly record struct StoreStatus(
-    long Revision, long CompactedRevision, int KeyCount, UInt128 Hash, long SizeBytes, long QuotaBytes, bool IsOutOfSpace);
+    long Revision, long CompactedRevision, int KeyCount, UInt128 Hash, long SizeBytes, long QuotaBytes, bool IsOutOfSpace,
+    long AppliedIndex);
 
 /// <summary>Whether authentication is on. Within a history, <c>Revision</c> grows with each change of users or roles.</summary>
 internal readonly record struct AuthStatus(long History, ulong Revision, bool IsEnabled);

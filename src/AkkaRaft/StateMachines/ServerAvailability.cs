@@ -23,7 +23,7 @@ internal sealed class ServerAvailability
     /// <summary>A token that is canceled once the server stops serving. It is already canceled if the server does not serve now.</summary>
     public CancellationToken Ended => _serving.Token;
 
-    /// <summary>The server's latest step. It is set before that step's effects, so it is never older than the state machine.</summary>
+    /// <summary>The server's latest step. It is set before that step's effects, so its members are never outdated.</summary>
     public ServerProgress? Progress => _progress;
 
     /// <summary>Updates <see cref="Progress"/>. Only the server's actor calls this.</summary>
@@ -61,7 +61,7 @@ internal sealed class ServerAvailability
     }
 }
 
-/// <summary>The parts of a server's status that must never be outdated.</summary>
+/// <summary>The parts of a server's status that change too often for a shared copy.</summary>
 internal sealed record ServerProgress(
     ClusterConfiguration Configuration, Term Term, ServerId? Leader, LogIndex CommitIndex, LogIndex LastApplied)
 {

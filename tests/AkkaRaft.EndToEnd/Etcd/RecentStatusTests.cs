@@ -7,7 +7,7 @@ namespace AkkaRaft.EndToEnd.Etcd;
 public sealed class RecentStatusTests
 {
     [Fact]
-    public async Task The_status_has_each_write_and_each_new_leader_at_once()
+    public async Task The_status_has_each_new_leader_at_once()
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync();
         using var etcd = new Stubs(cluster.EtcdUrls[0]);
@@ -23,9 +23,28 @@ public sealed class RecentStatusTests
 
             var after = await etcd.Maintenance.StatusAsync(new());
             Assert.Equal(next.ID, after.Leader);
-            await etcd.PutAsync("key");
-            await etcd.ListAsync("key");
-            Assert.True((await etcd.Maintenance.StatusAsync(new())).RaftIndex > after.RaftIndex);
+        }
+    }
+
+    /// <summary>Regression: a follower's status lacked most of these writes, and the leader's applied index lacked some.</summary>
+    [Fact]
+    public async Task The_status_has_each_write_that_its_member_has_acknowledged()
+    {
+        await using var cluster = await TestCluster.StartWithEtcdAsync(overrides: TestCluster.NoElections);
+        foreach (var url in cluster.EtcdUrls)
+        {
+            using var etcd = new Stubs(url);
+            var before = await etcd.Maintenance.StatusAsync(new());
+            for (var write = 0; write < 100; write++)
+            {
+                var revision = await etcd.PutAsync("key");
+
+                var after = await etcd.Maintenance.StatusAsync(new());
+
+                Assert.Equal(revision, after.Header.Revision);
+                Assert.InRange(after.RaftAppliedIndex, before.RaftAppliedIndex + 1, after.RaftIndex);
+                before = after;
+            }
         }
     }
 
