@@ -61,6 +61,19 @@ public sealed class DeadlineSchedulerTests : IDisposable
         Assert.Equal("later", Next());
     }
 
+    /// <summary>Regression: each interval began at the end of a run, so a timer of 10 ms fired 5% less often than Akka's.</summary>
+    [Fact]
+    public void A_repeating_timer_keeps_its_rate_when_a_run_is_late()
+    {
+        var interval = TimeSpan.FromSeconds(2);
+        var begun = _scheduler.HighResMonotonicClock;
+        Timers.ScheduleOnce(TimeSpan.Zero, () => SpinWait.SpinUntil(() => _scheduler.HighResMonotonicClock - begun >= interval / 2));
+        Timers.ScheduleRepeatedly(TimeSpan.Zero, interval, () => _ran.Add("repeated"));
+        Timers.ScheduleOnce(interval * 1.25, () => _ran.Add("later"));
+
+        Assert.Equal(["repeated", "repeated", "later"], [Next(), Next(), Next()]);
+    }
+
     [Fact]
     public void A_timer_that_fails_affects_no_other_and_does_not_run_again()
     {

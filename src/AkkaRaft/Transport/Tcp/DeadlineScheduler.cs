@@ -132,20 +132,23 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     private void Run()
     {
-        while (AwaitDue() is { } work)
+        while (AwaitDue() is var (work, dueAt))
         {
             if (TryRun(work) && work.Interval > TimeSpan.Zero)
             {
+                // A timer keeps its rate although each run is a little late. After a pause, it does not make up for the missed runs.
+                var now = HighResMonotonicClock;
+                var next = dueAt + work.Interval;
                 lock (_gate)
                 {
-                    Enqueue(work, HighResMonotonicClock + work.Interval);
+                    Enqueue(work, next > now ? next : now + work.Interval);
                 }
             }
         }
     }
 
     /// <summary>Sleeps until a timer is due or cancelled, and returns it. Returns null once the scheduler has stopped.</summary>
-    private ScheduledWork? AwaitDue()
+    private (ScheduledWork Work, TimeSpan DueAt)? AwaitDue()
     {
         lock (_gate)
         {
@@ -158,7 +161,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
                     wait = due.Deadline - HighResMonotonicClock;
                     if (wait <= TimeSpan.Zero || next.IsCancelled)
                     {
-                        return _queue.Dequeue();
+                        return (_queue.Dequeue(), due.Deadline);
                     }
 
                     // Monitor.Wait takes whole milliseconds. Round up so that no timer fires early.
