@@ -20,6 +20,16 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
+    public void A_few_callers_whose_commands_overlap_never_wait()
+    {
+        for (var now = 0; now < 100; now += 10)
+        {
+            Assert.All(Enumerable.Range(0, GroupCommit.MinCallers - 1), caller => Assert.Equal(1, Arrive(1, now + caller)));
+            Answer(now + 9);
+        }
+    }
+
+    [Fact]
     public void A_burst_on_an_idle_client_does_not_wait()
     {
         Arrive(1, now: 0);
@@ -68,10 +78,10 @@ public sealed class GroupCommitTests
         Arrive(1, now: 0);
         Answer(now: 2);
         Arrive(1, now: 2);
-        Arrive(3, now: 3);
+        Arrive(7, now: 3);
 
         Assert.Equal(At(2) + GroupCommit.MaxDelay, _group.WaitUntil(_queue, At(11)));
-        Assert.Equal(3, Start(now: 12));
+        Assert.Equal(7, Start(now: 12));
         Assert.Equal(1, Arrive(1, now: 13));
     }
 
@@ -96,12 +106,12 @@ public sealed class GroupCommitTests
         var now = 8;
         for (var round = 0; round < GroupCommit.RoundsAfterMiss; round++)
         {
-            Assert.Equal(0, Arrive(2, now + 1));
+            Assert.Equal(0, Arrive(8, now + 1));
             now += 4;
-            Assert.Equal(2, Answer(now));
+            Assert.Equal(8, Answer(now));
         }
 
-        Arrive(2, now + 1);
+        Arrive(8, now + 1);
         Assert.Equal(0, Answer(now + 4));
     }
 

@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Admission;
 /// <remarks>
 /// A round costs each server a sync, however few commands it has. Callers that were answered together send their next commands a little
 /// apart, so without a wait they split up into ever more rounds. Commands therefore wait for the round in progress, and then for the
-/// callers that it has answered. A client's only caller never waits, and neither does a burst on an idle client.
+/// callers that it has answered. A few callers never wait, and neither does a burst on an idle client.
 /// </remarks>
 internal sealed class GroupCommit
 {
@@ -16,11 +16,17 @@ internal sealed class GroupCommit
     /// <summary>With this much, a round's fixed cost hardly matters, and overlapping rounds are faster.</summary>
     public const int FullBytes = 128 << 10;
 
+    /// <summary>With fewer callers, the servers are not busy, and a wait would only add to the latency.</summary>
+    public const int MinCallers = 8;
+
     /// <summary>For how many rounds nobody waits for callers, after they have not come back.</summary>
     public const int RoundsAfterMiss = 32;
 
     private TimeSpan _sentAt;
-    private int _roundSize;
+    private bool _isInRound;
+
+    /// <summary>The most commands that were waiting or in progress at once since the last round ended.</summary>
+    private int _mostCallers;
     private int _roundsToSkip;
     private Awaited? _awaited;
 
@@ -29,7 +35,8 @@ internal sealed class GroupCommit
     {
         var queued = commands.Count;
         var inProgress = commands.InProgress;
-        if (inProgress == 0 && _roundSize > 0)
+        _mostCallers = Math.Max(_mostCallers, inProgress + queued);
+        if (inProgress == 0 && _isInRound)
         {
             EndRound(queued, now);
         }
@@ -41,7 +48,7 @@ internal sealed class GroupCommit
 
         if (inProgress > 0)
         {
-            var isBusy = _sentAt - commands.AnsweredAt < MaxDelay;
+            var isBusy = inProgress + queued >= MinCallers && _sentAt - commands.AnsweredAt < MaxDelay;
             return isBusy && now < _sentAt + MaxDelay ? _sentAt + MaxDelay : null;
         }
 
@@ -73,7 +80,7 @@ internal sealed class GroupCommit
         }
 
         _sentAt = now;
-        _roundSize += count;
+        _isInRound = true;
         _awaited = null;
     }
 
@@ -81,9 +88,12 @@ internal sealed class GroupCommit
     {
         // A wait that is longer than a round costs more than the round that it saves.
         var roundTrip = now - _sentAt;
-        _awaited = _roundsToSkip > 0 ? null : new Awaited(_roundSize, queued, now + (roundTrip < MaxDelay ? roundTrip : MaxDelay));
+        var waits = _roundsToSkip == 0 && _mostCallers >= MinCallers;
+        var until = now + (roundTrip < MaxDelay ? roundTrip : MaxDelay);
+        _awaited = waits ? new Awaited(_mostCallers - queued, queued, until) : null;
         _roundsToSkip = Math.Max(0, _roundsToSkip - 1);
-        _roundSize = 0;
+        _mostCallers = queued;
+        _isInRound = false;
     }
 
     /// <summary>The callers that a round has answered, and how many commands of others were waiting then.</summary>
