@@ -42,7 +42,6 @@ internal sealed class ActorSystemStart : IHostedService
         {
             SettingsChecks.RefuseUnknownKeys(config);
             AkkaChecks.Check(config);
-            EventLoopRemoting.Check(config);
             NodeTls.RequireRead(config, HostedTls.SetupOf(akka), HostedTls.HowToRead);
         }
 

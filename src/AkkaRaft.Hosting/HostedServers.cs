@@ -236,6 +236,7 @@ internal sealed class HostedServers : Setup
         _refusal ??= WhyUnreachable(system);
         ThrowIfRefused(system);
         HostedTls.Check(system, isServer: false);
+        HostSettings.CheckEventLoop(system);
         var listeners = resolver.GetService<IServiceProvider>().GetServices<IHasListeners>().SelectMany(service => service.Listeners);
         Exposure.Of(system).Add(listeners);
         new HostFailures(system).WatchBackgroundServices();

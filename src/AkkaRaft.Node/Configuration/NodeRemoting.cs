@@ -7,7 +7,7 @@ namespace AkkaRaft.Node.Configuration;
 /// <summary>Chooses a node's transport: the event loop, or Akka's default.</summary>
 internal static class NodeRemoting
 {
-    private const string Key = "akkaraft.event-loop";
+    private const string Key = EventLoopRemoting.ProgramKey;
 
     /// <summary>Adds the event loop's settings. The actor system is the program's own, so it has the loop unless a key says off.</summary>
     public static Config AddTo(Config file) =>

@@ -97,6 +97,7 @@ public sealed class EventLoopSettingTests : IAsyncLifetime
 
     [Theory]
     [InlineData("akka-raft.event-loop = perhaps", "akka-raft.event-loop is 'perhaps'")]
+    [InlineData("akkaraft.event-loop = on", "Write akka-raft.event-loop instead")]
     [InlineData("akka-raft.state-machines.other.event-loop = on", "Write akka-raft.event-loop instead")]
     [InlineData(On + "\nakka.remote.use-dispatcher = akka.actor.default-dispatcher", "the event loop needs its own dispatcher")]
     public async Task A_setting_that_cannot_work_is_refused(string setting, string why)

@@ -7,6 +7,7 @@ namespace AkkaRaft.Transport;
 public static class EventLoopRemoting
 {
     internal const string Key = "akka-raft.event-loop";
+    internal const string ProgramKey = "akkaraft.event-loop";
 
     private const string DispatcherKey = "akka.remote.use-dispatcher";
     private const string RemoteDispatcher = "akka.remote.default-remote-dispatcher";
@@ -43,7 +44,13 @@ public static class EventLoopRemoting
                 Key,
                 "on",
                 "it has not been read. Create the actor system with ActorSystem.Create(name, Raft.CreateSetup(config)). In Akka.Hosting,"
-                + " add that HOCON before WithRaft");
+                + " add that HOCON before WithRaft, WithRaftClient and WithRaftRegion");
+        }
+
+        // The two names differ by one hyphen.
+        if (SwitchReader.Of(config, ProgramKey, byDefault: false) && OperatingSystem.IsLinux() && !IsAddedTo(config))
+        {
+            throw new RaftConfigurationException(ProgramKey, "on", $"only the program akkaraft reads it. Write {Key} instead");
         }
 
         if (SwitchReader.Of(config, Key, byDefault: false))
