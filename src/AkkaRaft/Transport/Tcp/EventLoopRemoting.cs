@@ -50,7 +50,7 @@ public static class EventLoopRemoting
         // The two names differ by one hyphen.
         if (SwitchReader.Of(config, ProgramKey, byDefault: false) && OperatingSystem.IsLinux() && !IsAddedTo(config))
         {
-            throw new RaftConfigurationException(ProgramKey, "on", $"only the program akkaraft reads it. Write {Key} instead");
+            throw new RaftConfigurationException(ProgramKey, "on", $"only the command-line program reads it. Write {Key} instead");
         }
 
         if (SwitchReader.Of(config, Key, byDefault: false))
