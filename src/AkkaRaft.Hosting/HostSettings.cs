@@ -1,5 +1,4 @@
 using System.Net;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft.Settings;
@@ -48,19 +47,6 @@ internal static class HostSettings
             akka.AddHocon(EventLoopRemoting.SettingsOver(() => akka.Configuration.Value), HoconAddMode.Prepend);
         }
     });
-
-    /// <exception cref="RaftStartException">The system does not do what its HOCON says.</exception>
-    public static void CheckEventLoop(ActorSystem system)
-    {
-        try
-        {
-            EventLoopRemoting.Check(system.Settings.Config);
-        }
-        catch (RaftConfigurationException cause)
-        {
-            throw new HostFailures(system).CannotStart(cause.Message, cause);
-        }
-    }
 
     /// <summary>Reads from the HOCON that has been added so far. Akka.Hosting has no later step that can add a setup.</summary>
     public static void Read(AkkaConfigurationBuilder akka, Action<Config> read)

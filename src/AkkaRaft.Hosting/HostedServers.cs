@@ -64,6 +64,7 @@ internal sealed class HostedServers : Setup
         }
 
         var servers = new HostedServers();
+        akka.WithRaftStartCheck(system => EventLoopRemoting.Check(system.Settings.Config));
         akka.AddSetup(servers).WithActors(new ActorStarterWithResolver(servers.Start));
         return servers;
     }
@@ -236,7 +237,6 @@ internal sealed class HostedServers : Setup
         _refusal ??= WhyUnreachable(system);
         ThrowIfRefused(system);
         HostedTls.Check(system, isServer: false);
-        HostSettings.CheckEventLoop(system);
         var listeners = resolver.GetService<IServiceProvider>().GetServices<IHasListeners>().SelectMany(service => service.Listeners);
         Exposure.Of(system).Add(listeners);
         new HostFailures(system).WatchBackgroundServices();
