@@ -1,4 +1,3 @@
-using System.Globalization;
 using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
@@ -8,7 +7,7 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.Coordination;
 
 /// <summary>A Raft-backed <c>LeaseImplementation</c> for Akka.Cluster.Hosting. These options take precedence over HOCON.</summary>
-public sealed class RaftLeaseOptions : LeaseOptionBase
+public sealed class RaftLeaseOptions : LeaseOptionBase, IRaftOptions
 {
     /// <summary><c>contact-points</c>: server addresses. Defaults to <c>akka-raft.members</c>.</summary>
     public IList<string> ContactPoints { get; } = [];
@@ -41,31 +40,16 @@ public sealed class RaftLeaseOptions : LeaseOptionBase
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (ContactPoints.Count > 0)
-        {
-            Set(builder, "contact-points", $"[{string.Join(", ", ContactPoints.Select(Quoted))}]");
-        }
-
-        Set(builder, "state-machine", StateMachine is null ? null : Quoted(StateMachine));
-        Set(builder, "heartbeat-timeout", TextOf(TimeToLive));
-        Set(builder, "heartbeat-interval", TextOf(RenewalInterval));
-        Set(builder, "lease-operation-timeout", TextOf(OperationTimeout));
-        Set(builder, "max-clock-drift", MaxClockDrift?.ToString(CultureInfo.InvariantCulture));
+        var own = new HoconLines(nameof(RaftLeaseOptions))
+            .Add($"{ConfigPath}.contact-points", ContactPoints)
+            .Add($"{ConfigPath}.state-machine", StateMachine)
+            .Add($"{ConfigPath}.heartbeat-timeout", TimeToLive)
+            .Add($"{ConfigPath}.heartbeat-interval", RenewalInterval)
+            .Add($"{ConfigPath}.lease-operation-timeout", OperationTimeout)
+            .Add($"{ConfigPath}.max-clock-drift", MaxClockDrift);
+        builder.AddHocon(own.ToConfig(), HoconAddMode.Prepend);
         var defaults = DefaultValue.Yielding(RaftLeaseConfiguration.DefaultConfig, () => builder.Configuration.Value);
         builder.AddHocon(defaults, HoconAddMode.Append);
         builder.WithActors((system, _) => ChangedSettings.LogOnce(system));
-    }
-
-    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
-
-    private static string? TextOf(TimeSpan? duration) =>
-        duration is { } known ? string.Create(CultureInfo.InvariantCulture, $"{known.TotalMilliseconds}ms") : null;
-
-    private void Set(AkkaConfigurationBuilder builder, string key, string? value)
-    {
-        if (value is not null)
-        {
-            builder.AddHocon($"{ConfigPath}.{key} = {value}", HoconAddMode.Prepend);
-        }
     }
 }

@@ -1,8 +1,8 @@
-using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
@@ -28,9 +28,7 @@ internal sealed class RaftLeaseSettings
         Password = lease.Text("password");
         lease.Require(User.Length > 0 || Password.Length == 0, "user", "a name is expected, because a password is set");
         Key = lease.Text("key-prefix") + settings.LeaseName;
-
-        // An unpaired surrogate does not survive the round trip.
-        if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Key)) != Key)
+        if (!StoredText.IsValid(Key))
         {
             throw new RaftConfigurationException($"{PathOf("key-prefix")} and the lease's name", $"'{Key}'", "Unicode text is expected");
         }

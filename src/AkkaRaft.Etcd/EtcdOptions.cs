@@ -5,7 +5,7 @@ using AkkaRaft.KeyValue.Store;
 namespace AkkaRaft.Etcd;
 
 /// <summary>Settings of one member's etcd endpoint. Limits of the whole cluster are in <see cref="KeyValueLimits"/>.</summary>
-public sealed record EtcdOptions
+public sealed record EtcdOptions : IRaftOptions
 {
     /// <summary>The URL that the member list advertises to clients. If null, those of <c>ListenEtcd</c> are used.</summary>
     [Url]

@@ -40,7 +40,7 @@ internal sealed class ActorSystemStart : IHostedService
     {
         if (services.GetService<AkkaConfigurationBuilder>() is { Configuration: { HasValue: true, Value: var config } } akka)
         {
-            SettingsChecks.RefuseUnknownKeys(config);
+            KeyChecks.RefuseUnknownKeys(config);
             AkkaChecks.Check(config);
             NodeTls.RequireRead(config, HostedTls.SetupOf(akka), HostedTls.HowToRead);
         }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Akka.Configuration;
 using Akka.Remote;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Hosting;
 
@@ -12,8 +13,8 @@ internal static class FailedStart
     /// <summary>Returns the reason in one line, or null if the exception is a bug that deserves its stack trace.</summary>
     public static string? Explain(Exception failure) => failure switch
     {
-        RaftStartException or RaftConfigurationException or ArgumentException { Source: "AkkaRaft" } => failure.Message,
-        ConfigurationException => failure.Message.ReplaceLineEndings(" "),
+        RaftStartException or RaftConfigurationException or ConfigurationException or ArgumentException { Source: "AkkaRaft" } =>
+            PlainText.OneLine(failure.Message),
         _ => WhyCannotListen(failure),
     };
 
@@ -54,7 +55,7 @@ internal static class FailedStart
             failure = only;
         }
 
-        var why = failure is RaftStartException ? failure.Message : WhyCannotListen(failure);
+        var why = failure is RaftStartException or RaftConfigurationException ? Explain(failure) : WhyCannotListen(failure);
         if (why is null)
         {
             return;

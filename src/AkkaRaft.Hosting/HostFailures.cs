@@ -59,7 +59,7 @@ internal sealed class HostFailures
     public RaftStartException CannotStart(string why, Exception cause)
     {
         var log = _services.GetService<ILoggerFactory>()?.CreateLogger(RaftLogger.Category);
-        log?.LogCritical("Raft cannot start: {Why}", FailureText.ForLog(why));
+        log?.LogCritical("Raft cannot start: {Why}", PlainText.OneLine(FailureText.ForLog(why)));
         return new RaftStartException(why, cause, isLogged: log?.IsEnabled(LogLevel.Critical) == true);
     }
 

@@ -3,7 +3,7 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.Hosting;
 
 /// <summary>Client options. They take precedence over HOCON unless they are null.</summary>
-public sealed class RaftClientOptions
+public sealed class RaftClientOptions : IRaftOptions
 {
     /// <summary>Server addresses, such as <c>akka.tcp://system@host:port</c>. Defaults to <c>akka-raft.members</c>.</summary>
     public IList<string> ContactPoints { get; } = [];

@@ -64,6 +64,22 @@ internal static class SqliteFile
 
     public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
 
+    /// <exception cref="RaftConfigurationException">SQLite's driver cannot read the connection string.</exception>
+    public static void CheckSyntax(string connectionString)
+    {
+        try
+        {
+            _ = NameOf(connectionString);
+        }
+        catch (Exception cause) when (cause is ArgumentException or FormatException or OverflowException)
+        {
+            throw new RaftConfigurationException(
+                $"The journal's connection-string is not valid for SQLite: {cause.Message} If its path has a semicolon, enclose the path in"
+                + " single quotes. For raft.db in the data directory, remove the setting.",
+                cause);
+        }
+    }
+
     /// <summary>Returns the path of a journal's <see cref="EndMark"/>, which holds the <c>ordering</c> of its last synced record.</summary>
     public static string EndMarkOf(string file) => $"{file}-end";
 

@@ -15,6 +15,7 @@ internal sealed class SqliteRaftJournal : SqlRaftJournal
     public SqliteRaftJournal(string connectionString)
         : base(SqliteFile.Provider, connectionString, RaftOnlyAdapter.Binding.WithFallback(SqlDefaults))
     {
+        SqliteFile.CheckSyntax(connectionString);
         _files = new SqliteJournalFiles(connectionString);
         Files = _files;
     }

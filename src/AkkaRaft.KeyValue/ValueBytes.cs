@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 
@@ -17,8 +18,6 @@ public sealed class ValueBytes : IEquatable<ValueBytes>, IPipedResult
 {
     /// <summary>The empty value.</summary>
     public static readonly ValueBytes Empty = new(ReadOnlyMemory<byte>.Empty);
-
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Creates a value from bytes.</summary>
     /// <param name="bytes">The bytes. They are not copied, so they must not change afterwards.</param>
@@ -99,7 +98,7 @@ public sealed class ValueBytes : IEquatable<ValueBytes>, IPipedResult
         ArgumentNullException.ThrowIfNull(text);
         try
         {
-            return Strict.GetBytes(text);
+            return StoredText.StrictUtf8.GetBytes(text);
         }
         catch (EncoderFallbackException cause)
         {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using AkkaRaft.Core;
@@ -36,8 +35,6 @@ public sealed class RaftRegion
     private const string WaitAdvice = "If this holds up an event handler, stop this host instead of skipping the event";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     private readonly IRegionBackend _backend;
 
     internal RaftRegion(IRegionBackend backend) => _backend = backend;
@@ -419,7 +416,7 @@ public sealed class RaftRegion
     {
         // Half of a surrogate pair would become another character in the log, and so name another entity. The encoder refuses it.
         ArgumentNullException.ThrowIfNull(text, parameter);
-        if (StrictUtf8.GetByteCount(text) > EntityPayload.MaxIdBytes)
+        if (StoredText.StrictUtf8.GetByteCount(text) > EntityPayload.MaxIdBytes)
         {
             throw new ArgumentException($"An entity's id may have up to {EntityPayload.MaxIdBytes} bytes in UTF-8.", parameter);
         }

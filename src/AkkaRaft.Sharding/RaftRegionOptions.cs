@@ -6,7 +6,7 @@ namespace AkkaRaft.Sharding;
 /// The options of a region, for <c>WithRaftRegion</c>. Select a journal with <c>UseSqlite</c> or <c>UseFileJournal</c>.
 /// Timeouts and the other settings of its groups come from <c>akka-raft</c> in HOCON.
 /// </summary>
-public sealed class RaftRegionOptions : IJournalOptions
+public sealed class RaftRegionOptions : IJournalOptions, IRaftOptions
 {
     internal const string SingleNodeAdvice = $"For development on one node, set {nameof(RaftRegionOptions)}.{nameof(SingleNode)}";
 

@@ -3,7 +3,7 @@ namespace AkkaRaft.Sharding;
 /// <summary>
 /// The options of a proxy, for <c>WithRaftRegionProxy</c>. Its timeouts and limits come from <c>akka-raft</c> in HOCON, as on a node.
 /// </summary>
-public sealed class RaftRegionProxyOptions
+public sealed class RaftRegionProxyOptions : IRaftOptions
 {
     /// <summary>
     /// The addresses of some nodes of the region, such as <c>akka.tcp://bank@10.0.0.1:5001</c>. The proxy learns the others from any one of

@@ -7,8 +7,9 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
-using AkkaRaft.TestKit.Time;
+using AkkaRaft.Settings;
 using AkkaRaft.StateMachines;
+using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
@@ -75,7 +76,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
         CurrentSeed = seed;
         Scheduler.SeedIds(seed);
-        var codec = new PayloadCodec(Sys, Sys.Settings.Config.GetBoolean("akka-raft.allow-json-payloads"));
+        var codec = new PayloadCodec(Sys, new SettingsReader(Sys.Settings.Config).Switch("akka-raft.allow-json-payloads"));
         _client = new SpecClient(Sys, Scheduler.Thread, codec);
         Servers = [.. SpecConfiguration.Names(servers + joining)];
         _trace = new ClusterTrace(Scheduler, Servers, codec);

@@ -5,6 +5,7 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 
@@ -47,7 +48,7 @@ internal sealed class TraceText(PayloadCodec codec)
 
     public string Of(TraceEvent happened)
     {
-        var text = Describe(happened.What).ReplaceLineEndings(" ");
+        var text = PlainText.OneLine(Describe(happened.What));
         return happened.Delays switch
         {
             null or [{ Ticks: 0 }] => text,

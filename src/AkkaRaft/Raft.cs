@@ -67,7 +67,9 @@ public sealed class Raft
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(file);
         ArgumentNullException.ThrowIfNull(overrides);
-        return new HoconFile(file, overrides, "the override", locate: (path, _) => path).Config;
+        var loaded = new HoconFile(file, overrides, "the override", locate: (path, _) => path);
+        KeyChecks.RefuseBareOverrides(loaded);
+        return loaded.Config;
     }
 
     /// <summary>
@@ -96,11 +98,13 @@ public sealed class Raft
     /// <remarks>The call blocks while the journal's database is down or locked, and logs why. It does not wait for the replay.</remarks>
     /// <param name="system">A system from <see cref="CreateSetup"/>. Its address must match this server's member address.</param>
     /// <param name="stateMachine">Creates an empty state machine each time the server starts.</param>
-    /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
+    /// <returns>
+    /// The actor that receives client requests and restarts the server if it fails. If the system terminates first, as at Ctrl-C, it is an
+    /// actor that has stopped.
+    /// </returns>
     /// <exception cref="RaftConfigurationException">The configuration is invalid.</exception>
     /// <exception cref="RaftJournalException">The data directory is in use, or the journal cannot be opened.</exception>
     /// <exception cref="DataDamagedException">The journal is damaged, and a repair is not possible.</exception>
-    /// <exception cref="OperationCanceledException">The system has terminated during the wait for the database.</exception>
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine)
     {
         // Without the setup, the settings would blame the journal's section.
@@ -120,7 +124,15 @@ public sealed class Raft
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string? name = null)
     {
         var actorName = name ?? NamedSettings.ActorNameOf(settings.Name);
-        return ConfiguredServers.Require(system, settings.Name).StartAsync(settings, stateMachine, actorName).GetAwaiter().GetResult();
+        try
+        {
+            return ConfiguredServers.Require(system, settings.Name).StartAsync(settings, stateMachine, actorName).GetAwaiter().GetResult();
+        }
+        catch (Exception ended) when (ended is OperationCanceledException or InvalidOperationException && system.IsTerminating())
+        {
+            // The caller sees the same as after a shutdown that comes a moment later.
+            return system.DeadLetters;
+        }
     }
 
     /// <summary>

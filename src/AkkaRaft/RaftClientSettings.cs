@@ -108,7 +108,7 @@ public sealed record RaftClientSettings
     public static RaftClientSettings From(Config config)
     {
         var reader = SettingsReader.WithDefaults(config);
-        SettingsChecks.RefuseUnknownKeys(config);
+        KeyChecks.RefuseUnknownKeys(config);
         return new RaftClientSettings
         {
             ClusterId = reader.Text("akka-raft.client.cluster-id"),

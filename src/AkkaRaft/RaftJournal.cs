@@ -61,7 +61,7 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// </param>
     public static Config SqlSettings(string provider, string connectionString, bool createsTables = false) => new HoconLines()
         .Add($"{SqlPlugin}.provider-name", provider)
-        .Add($"{SqlPlugin}.connection-string", connectionString)
+        .Add($"{SqlPlugin}.connection-string", connectionString?.Trim())
         .Add($"{SqlPlugin}.auto-initialize", createsTables ? null : false)
         .Add($"{SqlPlugin}.{PluginChecks.FixedTablesKey}", !createsTables)
         .ToConfig();

@@ -10,7 +10,7 @@ namespace AkkaRaft;
 /// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseFileJournal</c>, and
 /// AkkaRaft.Storage.RocksDb adds <c>UseStateOnDisk</c>.
 /// </summary>
-public sealed record RaftServerOptions : IJournalOptions
+public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
 {
     /// <summary><c>akka-raft.cluster-id</c>: the cluster's permanent name. The default is the name of the actor system.</summary>
     public string? ClusterId { get; set; }

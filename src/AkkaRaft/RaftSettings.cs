@@ -181,7 +181,7 @@ public sealed record RaftSettings
     internal static RaftSettings From(Config config, bool hasJournal)
     {
         var reader = SettingsReader.WithDefaults(config);
-        SettingsChecks.RefuseUnknownKeys(config);
+        KeyChecks.RefuseUnknownKeys(config);
 
         // The actor system has used this key, unless it has no remoting.
         reader.Switch(Transport.EventLoopRemoting.Key);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Remote;
+using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 
 namespace AkkaRaft;
@@ -14,7 +15,8 @@ internal sealed class RequestSender : ExtensionIdProvider<RequestSender>, IExten
     {
         if (system.Provider is IRemoteActorRefProvider)
         {
-            var associations = Associations.Of(system, system.Settings.Config.GetBoolean("akka-raft.lift-quarantine"));
+            var liftsQuarantine = new SettingsReader(system.Settings.Config).Switch("akka-raft.lift-quarantine", byDefault: false);
+            var associations = Associations.Of(system, liftsQuarantine);
             var detector = system.SystemActorOf(Props.Create(() => new ServerDetector(associations)), "akka-raft-server-detector");
 
             // An actor starts in the background, and could miss the first connection if it subscribed itself.

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.FileSystem;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Testing;
+using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -77,6 +79,27 @@ public sealed class HoconCounterSampleTests : IDisposable
         Directory.Move(DataOf(1), $"{DataOf(1)}-banned");
         using var emptied = Start(1);
         await AwaitWriteAsync(emptied, node: 1);
+    }
+
+    [Fact]
+    public async Task Ctrl_C_during_the_wait_for_the_journal_exits_with_0()
+    {
+        using (var first = Start(1))
+        {
+            await first.PrintsAsync("has an empty journal");
+            await first.TerminateAsync();
+        }
+
+        await using var tool = new SqliteConnection($"Data Source={SqliteFile.PathIn(DataOf(1))};Pooling=False");
+        await tool.OpenAsync();
+        SqliteFile.Scalar(tool, "PRAGMA locking_mode=EXCLUSIVE; BEGIN EXCLUSIVE");
+        using var waiting = Start(1);
+        await waiting.PrintsAsync("waiting for the journal");
+
+        Signals.Interrupt(waiting.Id);
+
+        Assert.Equal(0, await waiting.ExitCodeAsync());
+        Assert.DoesNotContain("Unhandled", waiting.Output);
     }
 
     /// <summary>The .NET 10 SDK turns this switch off in each trimmed application.</summary>

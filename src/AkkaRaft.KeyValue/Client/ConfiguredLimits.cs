@@ -24,7 +24,7 @@ internal static class ConfiguredLimits
     {
         NodeSection.Check(config, Section, Keys);
         var reader = new SettingsReader(config);
-        var given = SettingsChecks.KeysOf(config, Section);
+        var given = KeyChecks.KeysOf(config, Section);
         return given.Count == 0 ? null : given.Aggregate(new KeyValueLimits(), (limits, key) => With(limits, key, reader));
     }
 

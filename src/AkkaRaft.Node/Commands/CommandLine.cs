@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Commands.Administration;
 using AkkaRaft.Node.Commands.Import;
 using AkkaRaft.Node.Commands.Keys;
@@ -26,7 +27,7 @@ internal static class CommandLine
         try
         {
             var parsed = Parse(arguments.Length == 0 ? ["--help"] : arguments);
-            if ((RawArguments.WhyNotText(arguments) ?? WhyWrong(parsed, arguments)) is { } why)
+            if ((ArgumentChecks.WhyAmbiguous(parsed, arguments) ?? WhyWrong(parsed, arguments)) is { } why)
             {
                 return Fail(errors, why, ExitCodes.WrongUse);
             }
@@ -60,8 +61,9 @@ internal static class CommandLine
         }
     }
 
-    // Disables response files, because a value may start with @.
-    public static ParseResult Parse(string[] words) => Root().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
+    // A value may start with @, which would name a response file, or with -v, which would be that option and its value.
+    public static ParseResult Parse(string[] words) =>
+        Root().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
 
     // A RootCommand would use the assembly name, which differs from the program name.
     private static Command Root() =>
@@ -95,7 +97,9 @@ internal static class CommandLine
             RecoveryCommands.CreateRecover(),
             ImportCommand.Create(),
             InspectCommand.Create(),
-            new HelpOption { Recursive = true },
+
+            // The default aliases include /h and /?, which are valid keys.
+            new HelpOption("--help", "-h") { Recursive = true },
             new VersionOption(),
         };
 
@@ -135,7 +139,7 @@ internal static class CommandLine
 
     private static int Fail(TextWriter errors, string message, int exitCode)
     {
-        errors.WriteLine($"akkaraft: {message.ReplaceLineEndings(" ")}");
+        errors.WriteLine($"akkaraft: {PlainText.OneLine(message)}");
         return exitCode;
     }
 }

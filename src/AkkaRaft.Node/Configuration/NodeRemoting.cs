@@ -10,8 +10,11 @@ internal static class NodeRemoting
     private const string Key = EventLoopRemoting.ProgramKey;
 
     /// <summary>Adds the event loop's settings. The actor system is the program's own, so it has the loop unless a key says off.</summary>
-    public static Config AddTo(Config file) =>
-        SwitchReader.Of(file, Key, SwitchReader.Of(file, EventLoopRemoting.Key, byDefault: true)) ? file.WithEventLoop() : file;
+    public static Config AddTo(Config file)
+    {
+        var reader = new SettingsReader(file);
+        return reader.Switch(Key, reader.Switch(EventLoopRemoting.Key, byDefault: true)) ? file.WithEventLoop() : file;
+    }
 
     /// <summary>Refuses the settings of Akka.Remote that work in a host, but not with this program's clients or its event loop.</summary>
     public static void Check(Config config)

@@ -6,6 +6,7 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 
@@ -32,9 +33,17 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     /// <exception cref="RaftConfigurationException">A setting is invalid. The message names its file and line.</exception>
     public static NodeSettings Load(NodeConfiguration file)
     {
+        // These checks come last, because the others say more about a key that both refuse.
+        var node = Read(file);
+        KeyChecks.RefuseUnread(file);
+        return node;
+    }
+
+    private static NodeSettings Read(NodeConfiguration file)
+    {
         try
         {
-            SettingsChecks.RefuseUnknownKeys(file.Config);
+            KeyChecks.RefuseUnknownKeys(file.Config);
             var own = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue()
                 .WithFallback(FileJournal.DefaultConfig)
                 .WithFallback(OwnShutdown);
@@ -64,14 +73,14 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     public DataDirectory LockDirectory()
     {
         var owner = DirectoryIdentity.Of(Server, StoreSnapshot.Format);
-        return DataDirectory.Lock(NodeJournal.DirectoryIn(Config)!, Journal, owner, Console.Error.WriteLine);
+        return DataDirectory.Lock(NodeJournal.DirectoryIn(Config)!, Journal, owner, TextOutput.Note);
     }
 
     private static void CheckOwnSections(Config config)
     {
-        SettingsChecks.RefuseMisspelt(config, "akkaraft", SettingsChecks.ProgramKeys);
-        SettingsChecks.RefuseMisspelt(
-            config, FileJournalSettings.Plugin, SettingsChecks.KeysOf(FileJournal.DefaultConfig, FileJournalSettings.Plugin));
+        KeyChecks.RefuseMisspelt(config, "akkaraft", KeyChecks.ProgramKeys);
+        KeyChecks.RefuseMisspelt(
+            config, FileJournalSettings.Plugin, KeyChecks.KeysOf(FileJournal.DefaultConfig, FileJournalSettings.Plugin));
 
         // Reading a section checks it. Do that now, so that a mistake is reported before anything starts.
         CheckTls(config);

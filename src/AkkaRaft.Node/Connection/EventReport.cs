@@ -30,7 +30,7 @@ internal static class EventReport
     }
 
     public static string TextOf(EventHandlerStatus handler) => handler.Error is { } error
-        ? $"{ProgressOf(handler)} It fails at event {handler.FailedPosition}: {OneLine(error)}"
+        ? $"{ProgressOf(handler)} It fails at event {handler.FailedPosition}: {error}"
         : ProgressOf(handler);
 
     public static object ToJson(EventHandlerStatus handler) => new
@@ -44,8 +44,4 @@ internal static class EventReport
 
     private static string ProgressOf(EventHandlerStatus handler) =>
         $"Handler {handler.Name}: position {handler.Position}, backlog {handler.Backlog}.";
-
-    /// <summary>Replaces control characters with spaces.</summary>
-    /// <remarks>An exception's message may quote a user's input, including control characters that a terminal would obey.</remarks>
-    public static string OneLine(string text) => string.Concat(text.Select(character => char.IsControl(character) ? ' ' : character));
 }

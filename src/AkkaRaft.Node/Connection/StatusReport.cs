@@ -5,6 +5,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 using Spectre.Console;
@@ -84,8 +85,8 @@ internal static class StatusReport
         var leader = all.LatestLeader()?.Status;
         List<Column> columns =
         [
-            new("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
-            new("address", report => Markup.Escape(ContactPoint.ShortName(report.Contact))),
+            new("node", report => TextOutput.Cell(report.Status?.Server.Value ?? report.Name)),
+            new("address", report => TextOutput.Cell(ContactPoint.ShortName(report.Contact))),
             new("etcd", report => report.Etcd?.Port.ToString()),
             new("role", RoleOf),
             new("term", Figure(status => status.Term)),
@@ -95,10 +96,10 @@ internal static class StatusReport
             new("applied", Figure(status => status.LastApplied)),
             new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
             new("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
-            new("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
-            new("build", Figure(status => Markup.Escape(status.BuildId))),
+            new("leader", Figure(status => TextOutput.Cell(status.Leader?.Value ?? "-"))),
+            new("build", Figure(status => TextOutput.Cell(status.BuildId))),
             new("pid", report => report.ProcessId?.ToString()),
-            new("note", report => Markup.Escape(NotesOn(report, all))),
+            new("note", report => TextOutput.Cell(NotesOn(report, all))),
         ];
         columns.RemoveAll(column => column.Heading is "etcd" or "pid" or "note" && all.Select(column.Cell).All(string.IsNullOrEmpty));
         var table = new Table().Border(TableBorder.Rounded).AddColumns(columns.Select(column => column.Heading).ToArray());
@@ -117,13 +118,14 @@ internal static class StatusReport
 
     public static void Write(IReadOnlyList<NodeReport> reports)
     {
-        Console.WriteLine(ClusterSummary.Of(reports).ToText());
+        TextOutput.Print(ClusterSummary.Of(reports).ToText());
         Write(ToTable(reports));
-        foreach (var line in EventReport.LinesOf(reports).Concat(AdviceOn(reports)))
-        {
-            Console.WriteLine(line);
-        }
+        TextOutput.Print(EventReport.LinesOf(reports).Concat(AdviceOn(reports)));
     }
+
+    /// <summary>Whether a node says that its server is down, or has a problem that is printed as an error.</summary>
+    public static bool HasError(IReadOnlyList<NodeReport> all) => all.Select(report => report.Status).OfType<RaftStatus>()
+        .Any(status => status.DownReason is not null || status.Problems.Any(IsError));
 
     public static void Write(Table table)
     {
@@ -200,8 +202,8 @@ internal static class StatusReport
 
     public static string RoleOf(NodeReport report) => report.Status switch
     {
-        null => report.Ended is { } ended ? $"[red]{Markup.Escape(ended)}[/]" : "[grey]no answer[/]",
-        { DownReason: { } reason } => $"[red]down: {Markup.Escape(reason)}[/]",
+        null => report.Ended is { } ended ? $"[red]{TextOutput.Cell(ended)}[/]" : "[grey]no answer[/]",
+        { DownReason: { } reason } => $"[red]down: {TextOutput.Cell(reason)}[/]",
         { Role: RaftRole.Leader } => "[green]leader[/]",
         { Membership: MembershipStatus.Voter, Role: var role } => role.ToString().ToLowerInvariant(),
         { Membership: MembershipStatus.None, Formation: var formation } => formation is null ? "waiting to be added" : "new",
@@ -231,7 +233,7 @@ internal static class StatusReport
         string?[] advice =
         [
             .. lost.Select(member => $"{member} has not responded for a minute. If it is gone permanently, run"
-                + $" {OperatorCommands.At(leader!.Contact).Quote($"member remove {member}")}"),
+                + $" {OperatorCommands.At(leader!.Contact).Quote("member remove", $"{member}")}"),
             leader is null ? AdviceOnLostMajority(all) : null,
             AdviceOnForming(all),
             .. all.RunningServers().Select(status => AdviceOnNonMember(status, leader?.Status)),
@@ -245,9 +247,11 @@ internal static class StatusReport
     {
         // These have their own advice, with the commands to run.
         { Kind: ProblemKind.MemberLost or ProblemKind.OtherHistory } => null,
-        { MakesUnhealthy: true } or { Kind: ProblemKind.StatesDisagree or ProblemKind.Alarm } => $"Error: {problem.Description}",
-        _ => $"Warning: {problem.Description}",
+        _ => $"{(IsError(problem) ? "Error" : "Warning")}: {problem.Description}",
     };
+
+    private static bool IsError(ServerProblem problem) =>
+        problem is { MakesUnhealthy: true } or { Kind: ProblemKind.StatesDisagree or ProblemKind.Alarm };
 
     /// <summary>Repeats one node's note, because a command cannot be copied from a cell that wraps.</summary>
     private static string? AdviceOnForming(IReadOnlyList<NodeReport> all) =>

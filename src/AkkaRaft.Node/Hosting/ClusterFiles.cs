@@ -2,7 +2,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
-using static AkkaRaft.Settings.HoconFile;
+using static AkkaRaft.Settings.HoconValues;
 
 namespace AkkaRaft.Node.Hosting;
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Transport;
-using static AkkaRaft.Settings.HoconFile;
+using static AkkaRaft.Settings.HoconValues;
 
 namespace AkkaRaft.Node.Hosting;
 

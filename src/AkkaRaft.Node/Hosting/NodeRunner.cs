@@ -38,7 +38,7 @@ internal static class NodeRunner
         var node = NodeSettings.Load(file);
         if (file.MergedMembers() is { } origins)
         {
-            Console.WriteLine(origins);
+            TextOutput.Print(origins);
         }
 
         var system = CreateSystem(file, node);
@@ -99,7 +99,7 @@ internal static class NodeRunner
         await using var stopping = stop.Register(() => StopInBackground(system, raft));
         var started = Raft.WhenStarted(raft, stop);
         var directory = NodeJournal.DirectoryIn(node.Config);
-        Console.WriteLine($"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {directory}.");
+        TextOutput.Print($"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {directory}.");
         await Task.WhenAny(started, system.WhenTerminated);
 
         // After other failures the process keeps running, so that its status says what is wrong.

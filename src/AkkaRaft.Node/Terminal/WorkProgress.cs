@@ -48,7 +48,7 @@ internal sealed class WorkProgress(ProgressContext? lines) : IWorkProgress
             return;
         }
 
-        var description = Markup.Escape(part);
+        var description = TextOutput.Cell(part);
         if (_line?.Description != description)
         {
             _line?.StopTask();

@@ -94,7 +94,7 @@ internal static class NodeJournal
     public static void RefuseMissingDirectory(Config config, string? name, string howToRead)
     {
         RequireRead(config, name, read: null, howToRead);
-        if (!(name is null ? config : NamedSettings.Of(config, name)).GetBoolean("akka-raft.allow-volatile-journal"))
+        if (!SettingsReader.WithDefaults(name is null ? config : NamedSettings.Of(config, name)).Switch("akka-raft.allow-volatile-journal"))
         {
             throw new RaftConfigurationException(
                 DirectoryKey(name), "missing", $"a server needs a folder of its own, for its lock and its snapshots. Set it. {howToRead}");
@@ -149,7 +149,7 @@ internal static class NodeJournal
 
         return (Text("provider-name"), Text("connection-string")) switch
         {
-            ("", "") => Load("Sqlite", RaftJournal.SqliteConnectionString(directory)),
+            ("" or "SQLite.MS", "") => Load("Sqlite", RaftJournal.SqliteConnectionString(directory)),
             ("SQLite" or "SQLite.MS", var connection) => Load("Sqlite", connection),
             var (provider, connection) when provider.StartsWith("PostgreSQL", StringComparison.Ordinal) => Load("PostgreSql", connection),
             ("", _) => throw new RaftConfigurationException($"{plugin}.provider-name", "''", "SQLite.MS or PostgreSQL.15 is expected"),

@@ -4,8 +4,8 @@ using Akka.Event;
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>
-/// The logger of all our code. It shortens long fields and exceptions, which can come from the user's code and data, and leaves out
-/// repeated warnings and errors.
+/// The logger of all our code. It shortens and escapes fields and exceptions, which can come from the user's code and data, and leaves
+/// out repeated warnings and errors.
 /// </summary>
 internal sealed class BoundedLog : LoggingAdapterBase
 {
@@ -79,7 +79,9 @@ internal sealed class BoundedLog : LoggingAdapterBase
         _target.Log(logLevel, cause is null ? null : ShortenedException.Of(cause), template, fields);
     }
 
-    /// <summary>Shortens a long field. A short value keeps its type, for structured loggers.</summary>
+    /// <summary>Makes a field one short line. A value that is one already keeps its type, for structured loggers.</summary>
     private static object? Shortened(object? field) =>
-        field?.ToString() is { Length: > FailureText.MaxLoggedLength } text ? FailureText.ForLog(text) : field;
+        field?.ToString() is { } text && (text.Length > FailureText.MaxLoggedLength || !PlainText.IsOneLine(text))
+            ? PlainText.OneLine(FailureText.ForLog(text))
+            : field;
 }

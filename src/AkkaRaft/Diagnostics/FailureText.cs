@@ -35,16 +35,8 @@ internal static class FailureText
     /// <summary>
     /// Truncates text from user code so that it fits in a message. The result is valid Unicode, so it is the same after it was stored.
     /// </summary>
-    public static string Shortened(string text)
-    {
-        if (text.Length <= MaxLength)
-        {
-            return StoredText.Of(text);
-        }
-
-        var length = char.IsHighSurrogate(text[MaxLength - 1]) ? MaxLength - 1 : MaxLength;
-        return $"{StoredText.Of(text[..length])} …";
-    }
+    public static string Shortened(string text) =>
+        StoredText.Of(text.Length <= MaxLength ? text : $"{StoredText.Cut(text, MaxLength)} …");
 
     /// <summary>Cuts out the middle of a long text, because our messages end with what to do.</summary>
     public static string ForLog(string text)
@@ -68,5 +60,6 @@ internal static class FailureText
         }
     }
 
-    private static string LineOf(Exception failure) => MessageOf(failure).ReplaceLineEndings(" ").TrimEnd('.');
+    /// <summary>Returns the message as a phrase that can stand inside a sentence.</summary>
+    public static string LineOf(Exception failure) => MessageOf(failure).ReplaceLineEndings(" ").TrimEnd('.');
 }

@@ -67,7 +67,7 @@ internal static class FormationText
 
         var others = addressed.Where(member => member != self).OrderBy(member => member.Id != known).Take(MaxContacts).ToList();
         var commands = others.Count > 0 ? OperatorCommands.At(others.Select(member => member.ContactPath)) : AnyMember;
-        var add = commands.Quote($"member add {server} {self.ContactPath}");
+        var add = commands.Quote("member add", $"{server} {self.ContactPath}");
         return others.Count > 0 ? $"Add it with {add}" : $"Add it with {add}, where MEMBER is the address of any member";
     }
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Diagnostics;
@@ -56,11 +57,11 @@ internal sealed record OperatorCommands(string Options)
         var advice = first < 0 ? "" : WholeCommandsIn(text[start..], maxLength);
         if (advice.Length == 0)
         {
-            return Cut(text, maxLength);
+            return StoredText.Cut(text, maxLength);
         }
 
         var room = Math.Max(MinKeptLength, maxLength - advice.Length);
-        return start <= room ? text[..start] + advice : $"{Cut(text, room)}... {advice}";
+        return start <= room ? text[..start] + advice : $"{StoredText.Cut(text, room)}... {advice}";
     }
 
     /// <summary>Turns the commands for a region's nodes into those for one of its groups.</summary>
@@ -74,6 +75,10 @@ internal sealed record OperatorCommands(string Options)
 
     /// <summary>Returns the whole command in backticks, so that nobody takes a final period for a part of it.</summary>
     public string Quote(string command) => $"{Opening}{command}{Options}`";
+
+    /// <summary>Like <see cref="Quote(string)"/>, for arguments that begin with a user's name, which may look like an option.</summary>
+    public string Quote(string command, string arguments) =>
+        arguments.StartsWith('-') ? $"{Opening}{command}{Options} -- {arguments}`" : Quote($"{command} {arguments}");
 
     /// <summary>
     /// Returns the shortest contact that needs no other option. A path selects a state machine even if its host has several.
@@ -115,7 +120,4 @@ internal sealed record OperatorCommands(string Options)
 
         return text[..kept];
     }
-
-    /// <summary>Cuts a text without splitting a surrogate pair. Half of a pair is not valid text.</summary>
-    private static string Cut(string text, int length) => text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)];
 }

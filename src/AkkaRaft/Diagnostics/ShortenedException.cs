@@ -3,7 +3,10 @@ using System.Text;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>Stands in the log for an exception that is too long to print. It has the types, messages and first frames.</summary>
+/// <summary>
+/// Stands in the log for an exception that is too long to print, or whose message has control characters. It has the types, messages and
+/// first frames.
+/// </summary>
 internal sealed class ShortenedException : Exception
 {
     private const int MaxLength = 32_000;
@@ -14,7 +17,7 @@ internal sealed class ShortenedException : Exception
     private readonly Lazy<string> _text;
 
     private ShortenedException(Exception original)
-        : base($"{original.GetType()}: {FailureText.Of(original)}")
+        : base($"{original.GetType()}: {PlainText.OneLine(FailureText.Of(original))}")
     {
         OriginalType = original.GetType();
 
@@ -27,8 +30,7 @@ internal sealed class ShortenedException : Exception
     public override string StackTrace => _text.Value;
 
     /// <summary>
-    /// Shortens an exception that is too long to print. An ordinary exception is returned as it is, so that loggers and event filters see
-    /// its type.
+    /// Makes an exception fit for the log. An ordinary one is returned as it is, so that loggers and event filters see its type.
     /// </summary>
     /// <remarks>Measuring a very deep stack can take half a second, so call this where the user's code ran, not in the server.</remarks>
     public static Exception Of(Exception failure) => failure is ShortenedException || IsShort(failure)
@@ -48,7 +50,8 @@ internal sealed class ShortenedException : Exception
 
         try
         {
-            return failure.Message.Length <= MaxLength && failure.ToString().Length <= MaxLength;
+            return failure.Message.Length <= MaxLength && failure.ToString().Length <= MaxLength
+                && all.TrueForAll(each => PlainText.IsOneLine(each.Message));
         }
         catch (Exception)
         {
@@ -70,7 +73,7 @@ internal sealed class ShortenedException : Exception
         {
             var frames = new StackTrace(each).GetFrames();
             text.Append(text.Length == 0 ? "" : " ---> ");
-            text.AppendLine($"{each.GetType()}: {FailureText.MessageOf(each)}");
+            text.AppendLine($"{each.GetType()}: {PlainText.OneLine(FailureText.MessageOf(each))}");
             text.Append(new StackTrace(frames.Take(KeptFrames)));
             if (frames.Length > KeptFrames)
             {

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using System.Text;
+using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.FileSystem;
@@ -10,9 +10,6 @@ internal static class FileNames
     /// <summary>As long as a server id. The name of a backup has two ids, and most file systems allow 255 characters.</summary>
     private const int MaxReadableLength = 64;
     private const int HashDigits = 16;
-
-    /// <summary>A strict encoding. It rejects unpaired surrogates, which would give different ids the same hash.</summary>
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Compares full paths as the usual file system of this operating system does.</summary>
     public static StringComparer PathComparer { get; } =
@@ -31,7 +28,7 @@ internal static class FileNames
         }
 
         var readable = id.Take(MaxReadableLength).Select(each => char.IsAsciiLetterOrDigit(each) || each == '-' ? each : '_');
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Utf8.GetBytes(id)));
+        var hash = Convert.ToHexStringLower(SHA256.HashData(StoredText.StrictUtf8.GetBytes(id)));
         return $"{string.Concat(readable)}~{hash[..HashDigits]}";
     }
 

@@ -8,6 +8,12 @@ namespace AkkaRaft.Messages;
 /// </summary>
 internal static class StoredText
 {
+    /// <summary>Throws for half of a surrogate pair, which <see cref="Encoding.UTF8"/> would replace with U+FFFD.</summary>
+    public static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Returns the start of a longer text, without splitting a surrogate pair.</summary>
+    public static string Cut(string text, int length) => text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)];
+
     /// <summary>Whether a text comes back as it was written.</summary>
     public static bool IsValid(string? text) => text is not null && Of(text) == text;
 

@@ -30,7 +30,7 @@ internal sealed class ConfiguredServers : Setup
     /// <summary>Returns a system's setup. The program has no persistent actors, so its server always uses the default journal.</summary>
     public static ActorSystemSetup SetupOf(Config config, IEnumerable<Setup> others, bool isProgram = false)
     {
-        SettingsChecks.RefuseUnknownKeys(config);
+        KeyChecks.RefuseUnknownKeys(config);
         var servers = new ConfiguredServers();
 
         // The last setup of a type wins, so the application's own filter replaces this one.
@@ -91,7 +91,7 @@ internal sealed class ConfiguredServers : Setup
     /// <summary>The state machines that have a data directory; null stands for the default one.</summary>
     private static IEnumerable<string?> NamesIn(Config config)
     {
-        string?[] names = [null, .. SettingsChecks.KeysOf(config, NamedSettings.Sections)];
+        string?[] names = [null, .. KeyChecks.KeysOf(config, NamedSettings.Sections)];
         return names.Where(name => NodeJournal.DirectoryIn(config, name) is not null);
     }
 

@@ -108,9 +108,16 @@ internal sealed class StartSequence(ActorSystem system, HealthProbes health)
         var closed = new TaskCompletionSource<Done>(TaskCreationOptions.RunContinuationsAsynchronously);
         system.OnTermination(() =>
         {
-            OnStopping();
-            directory.Dispose();
-            closed.SetResult(Done.Instance);
+            try
+            {
+                OnStopping();
+                directory.Dispose();
+            }
+            finally
+            {
+                // Akka logs the failure of a callback. The shutdown must not wait for it.
+                closed.SetResult(Done.Instance);
+            }
         });
 
         // Akka waits only for the last callback, which may be the application's. A stopped system must have closed its journal too.

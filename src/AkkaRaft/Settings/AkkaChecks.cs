@@ -115,7 +115,7 @@ internal static class AkkaChecks
         reader.Time("akka.remote.transport-failure-detector.acceptable-heartbeat-pause", maxDays: 365);
 
         // Akka.Remote would hang while it starts.
-        var adapters = SettingsChecks.KeysOf(config, "akka.remote.adapters");
+        var adapters = KeyChecks.KeysOf(config, "akka.remote.adapters");
         reader.Require(
             config.GetStringList($"{Tcp}.applied-adapters").All(adapters.Contains),
             $"{Tcp}.applied-adapters",

@@ -39,7 +39,8 @@ internal class HoconFile
         var text = new StringBuilder(TextOf(file, from: null));
         foreach (var setting in overrides)
         {
-            text.Append(Checked($"{overrideName} {setting}", Quoted(setting)));
+            // Errors name only the key, because the value may be a secret.
+            text.Append(Checked($"{overrideName} {setting.Split('=')[0].Trim()}", Quoted(setting)));
         }
 
         SubstitutionChecks.Check(_substitutions, _places);
@@ -51,11 +52,18 @@ internal class HoconFile
 
     public Config Config { get; }
 
-    public static string Quote(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
+    /// <summary>The keys that have a value of their own which no substitution uses. Their paths have no quotes.</summary>
+    public IEnumerable<(string Key, bool IsOverride)> UnsubstitutedKeys =>
+        from place in _places
+        where !_substitutions.Exists(each => $"{place.Key}.".StartsWith($"{each.Target}.", StringComparison.Ordinal))
+        where Config.GetValue(place.Value.Path)?.IsObject() == false
+        select (place.Key, place.Value.File.StartsWith($"{_overrideName} ", StringComparison.Ordinal));
 
     /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
     public string PlaceOf(string key)
     {
+        key = key.Replace("\"", "");
+
         // A section may have been written only as a part of a longer key, such as akka-raft.tls in akka-raft.tls.crl.
         var written = _places.GetValueOrDefault(key)
             ?? _places.FirstOrDefault(each => each.Key.StartsWith($"{key}.", StringComparison.Ordinal)).Value;
@@ -129,6 +137,7 @@ internal class HoconFile
     private string Checked(string path, string text)
     {
         var shape = new HoconShape(path, text, _overrideName);
+        var plain = shape.PlainText;
         var whole = new StringBuilder();
         var copied = 0;
         foreach (var (statement, place, name) in shape.Includes)
@@ -137,14 +146,14 @@ internal class HoconFile
             Remember(shape.Keys.Where(key => key.Index >= copied && key.Index < statement.Start.Value));
             var included = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path) ?? "", name));
             var local = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
-            whole.Append(text, copied, statement.Start.Value - copied);
+            whole.Append(plain, copied, statement.Start.Value - copied);
             whole.Append(TextOf(_locate(local, name), place));
             copied = statement.End.Value;
         }
 
         Remember(shape.Keys.Where(key => key.Index >= copied));
         _substitutions.AddRange(shape.Substitutions);
-        return whole.Append(text, copied, text.Length - copied).Append('\n').ToString();
+        return whole.Append(plain, copied, plain.Length - copied).Append('\n').ToString();
     }
 
     private void Remember(IEnumerable<HoconShape.PlacedPath> keys)
@@ -170,7 +179,7 @@ internal class HoconFile
             var why = unresolved is { Target: var key }
                 ? $"${{{key}}} refers to a key that is not set. Environment variables are not read: set the key, or pass"
                     + $" {_overrideName} {key}=VALUE"
-                : e.Message.ReplaceLineEndings(" ");
+                : e.Message.Split('\n')[0];
             throw new RaftConfigurationException($"{unresolved?.Place ?? Name}: {why}", e);
         }
     }
@@ -178,7 +187,7 @@ internal class HoconFile
     /// <summary>Quotes the value in <c>key=value</c> unless it is a list, an object or already quoted.</summary>
     private static string Quoted(string setting) =>
         setting.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value] && value is not ['[' or '{' or '"', ..]
-            ? $"{key} = {Quote(value)}"
+            ? $"{key} = {HoconValues.Quote(value)}"
             : setting;
 
     private string Read(string path, string prefix)
@@ -196,9 +205,10 @@ internal class HoconFile
                 $"{prefix}with {path}, the files have more than {MaxBytes} bytes together, which is the limit. Include each file once");
         }
 
-        var text = InputFile.TextOf(bytes);
+        // Files that were joined have a byte order mark where each begins, perhaps at the end of a line.
+        var text = InputFile.TextOf(bytes).Replace("\n\uFEFF", "\n").Replace('\uFEFF', '\n');
         return text.Contains('\0')
-            ? throw new RaftConfigurationException($"{prefix}{path} is a binary file, not a HOCON file")
+            ? throw new RaftConfigurationException($"{prefix}{path} is a binary file, not a HOCON file in UTF-8")
             : text.ReplaceLineEndings("\n");
     }
 

@@ -15,6 +15,11 @@ internal sealed class HoconLines(string optionsClass = "")
 
     public HoconLines Add(string key, object? value, [CallerArgumentExpression(nameof(value))] string property = "")
     {
+        if (TextsIn(value).Select(HoconValues.WhyChanged).FirstOrDefault(why => why is not null) is { } change)
+        {
+            throw new RaftConfigurationException($"{(optionsClass.Length > 0 ? $"{optionsClass}.{property}" : key)}: {change}.");
+        }
+
         var text = TextOf(value);
         _properties[key] = new Property($"{optionsClass}.{property}", text is not null);
         if (text is not null)
@@ -53,10 +58,18 @@ internal sealed class HoconLines(string optionsClass = "")
     public static bool HasDefault(Config config, string key) =>
         !config.HasPath(key) || config.GetValue(key).ToString() == Raft.DefaultConfig.GetValue(key)?.ToString();
 
+    private static IEnumerable<string> TextsIn(object? value) => value switch
+    {
+        string text => [text],
+        RaftMember member => [member.Id.Value, member.Address],
+        IEnumerable<object> items => items.SelectMany(TextsIn),
+        _ => [],
+    };
+
     private static string? TextOf(object? value) => value switch
     {
         null => null,
-        string text => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"",
+        string text => HoconValues.Quote(text),
         bool isOn => isOn ? "on" : "off",
         Enum choice => JsonNamingPolicy.KebabCaseLower.ConvertName(choice.ToString()),
         TimeSpan time => $"{TextOf(time.TotalMilliseconds)}ms",

@@ -1,8 +1,12 @@
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace AkkaRaft.Settings;
 
-/// <summary>Checks HOCON syntax. Akka's parser silently misreads a missing brace, an open quote or a key without a value.</summary>
+/// <summary>
+/// Checks that a text is in the subset of HOCON that Akka's parser reads correctly. That parser silently misreads a missing brace, an open
+/// quote or a key without a value.
+/// </summary>
 internal sealed partial class HoconShape
 {
     /// <summary>Keeps this parser and Akka's from overflowing the stack.</summary>
@@ -11,12 +15,13 @@ internal sealed partial class HoconShape
     /// <summary>Each key is kept with its whole path, so a long one would be repeated for each key below it.</summary>
     private const int MaxPathLength = 512;
 
+    private const string PutInQuotes = ". Put the value in quotes";
     private const string PathAdvice = "A backslash begins an escape. In a path, write / instead, and use quotes: \"C:/data\"";
 
     private readonly string _file;
     private readonly string _text;
     private readonly string _overrideName;
-    private readonly IReadOnlyList<Lexeme> _tokens;
+    private readonly HoconTokens _tokens;
     private int _at;
 
     /// <summary>The key of the outermost list that is being read. Its elements have no keys of their own.</summary>
@@ -27,10 +32,15 @@ internal sealed partial class HoconShape
         _overrideName = overrideName;
         _file = file;
         _text = text;
-        _tokens = [.. TokensOf(text)];
-        ReadFields("", depth: 0);
-        Expect(Kind is "end", "a key");
+        _tokens = new HoconTokens(file, text);
+        ReadRoot();
     }
+
+    /// <summary>
+    /// The text for Akka, with line breaks instead of commas and of braces around the file. Akka would stop at the last brace, and take
+    /// some commas for empty values.
+    /// </summary>
+    public string PlainText => _tokens.PlainText;
 
     public List<PlacedPath> Keys { get; } = [];
 
@@ -40,19 +50,25 @@ internal sealed partial class HoconShape
 
     private string Kind => _tokens[_at].Kind;
 
-    private string Here => PlaceOf(_tokens[_at].Index);
+    private string Here => _tokens.PlaceOf(_tokens[_at].Index);
 
-    /// <summary>Splits a text. It keeps no match, because each takes about a kilobyte.</summary>
-    private static IEnumerable<Lexeme> TokensOf(string text)
+    private void ReadRoot()
     {
-        for (var match = Token().Match(text); match.Success; match = match.NextMatch())
+        SkipSeparators();
+        if (Kind is "{")
         {
-            var group = match.Groups.Values.Last(each => each.Success).Name;
-            if (group != "blank")
-            {
-                yield return new Lexeme(group == "mark" ? match.Value : group, match.Value, match.Index);
-            }
+            var place = Here;
+            SkipAsLineBreak();
+            ReadFields("", depth: 0);
+            Expect(Kind is "}", $"a key, or '}}' for the object opened at {place}");
+            SkipAsLineBreak();
+            SkipSeparators();
+            Expect(Kind is "end", "the end of the text");
+            return;
         }
+
+        ReadFields("", depth: 0);
+        Expect(Kind is "end", "a key");
     }
 
     private void ReadFields(string path, int depth)
@@ -61,9 +77,11 @@ internal sealed partial class HoconShape
         {
             var place = Here;
             var start = _tokens[_at].Index;
-            if (_tokens[_at].Value == "include" && _tokens[_at + 1].Kind is "quoted" && path.Length == 0)
+            if (_tokens[_at].Value == "include" && _tokens[_at + 1] is { Kind: "quoted" } or { Kind: "word", Value: not ['.', ..] })
             {
                 _at++;
+                RefuseIf(path.Length > 0, "an include inside an object is not supported. Move it out, and write the full keys in its file");
+                RefuseIf(Kind is "word", "include required(…), file(…) and their like are not supported. Write include \"FILE\"");
                 Includes.Add(new Include(start..EndOf(_tokens[_at]), place, ReadQuoted(isPath: true)));
                 _at++;
                 continue;
@@ -76,17 +94,33 @@ internal sealed partial class HoconShape
             }
 
             Keys.Add(new PlacedPath(key, place, _file, start));
+            SkipLinesBefore("{", "assign");
+            RefuseIf(_tokens[_at].Value.StartsWith("+=", StringComparison.Ordinal), "+= is not supported. Write the whole list");
             Expect(Kind is "assign" or "{", $"'=' or '{{' after the key {key}");
             if (Kind is "assign")
             {
                 _at++;
             }
 
+            SkipLinesBefore("{", "[");
             ReadValue(key, depth);
+            RefuseIf(Kind is "{" or "[" or "path", $"joining objects or lists is not supported. Write the whole value of {key}");
+            Expect(Kind is "," or "newline" or "}" or "end", $"a new line after the value of {key}");
+        }
+    }
 
-            // Akka's parser refuses a comma after an object's closing brace.
-            var hasComma = Kind is "," && _tokens[_at - 1].Value != "}";
-            Expect(hasComma || Kind is "newline" or "}" or "end", $"a new line after the value of {key}");
+    /// <summary>Skips line breaks only before what cannot begin a setting, so that a missing value is reported on its line.</summary>
+    private void SkipLinesBefore(params ReadOnlySpan<string> kinds)
+    {
+        var next = _at;
+        while (_tokens[next].Kind is "newline")
+        {
+            next++;
+        }
+
+        if (kinds.Contains(_tokens[next].Kind))
+        {
+            _at = next;
         }
     }
 
@@ -100,7 +134,9 @@ internal sealed partial class HoconShape
             _at++;
         }
 
-        var key = string.Concat(_tokens.Take(start.._at).Select(token => token.Value));
+        var key = _text[_tokens[start].Index..EndOf(_tokens[_at - 1])];
+
+        RefuseIf(key.Contains("\"\"\"", StringComparison.Ordinal), "a key in triple quotes is not supported. Use ordinary quotes");
 
         // Dots inside quotes do not separate parts.
         var parts = Quoted().Replace(key, "q").Split('.');
@@ -154,18 +190,25 @@ internal sealed partial class HoconShape
     private void ReadScalars(string key)
     {
         Expect(Kind is "word" or "quoted" or "path", $"a value for {key}");
+        var place = Here;
+        var isOneWord = Kind is "word" && _tokens[_at + 1].Kind is not ("word" or "quoted" or "path");
+        var value = new StringBuilder();
         for (; Kind is "word" or "quoted" or "path"; _at++)
         {
+            value.Append(Kind is "quoted" ? ReadQuoted(isPath: KeyOfPath().IsMatch(key)) : _tokens[_at].Value);
             if (Kind is "path")
             {
                 var path = _tokens[_at].Value["${".Length..^"}".Length];
                 RefuseOptional(path, _list ?? key);
                 Substitutions.Add(new Substitution((_list ?? key).Replace("\"", ""), path, Here, IsInList: _list is not null));
             }
-            else if (Kind is "quoted")
-            {
-                ReadQuoted(isPath: KeyOfPath().IsMatch(key));
-            }
+        }
+
+        // Nobody means the indentation around a text of several lines.
+        var text = value.ToString();
+        if (!isOneWord && !text.Contains('\n') && HoconValues.WhyChanged(text) is { } why)
+        {
+            throw new RaftConfigurationException($"{place}: in the value of {key}, {why}");
         }
     }
 
@@ -209,7 +252,21 @@ internal sealed partial class HoconShape
     {
         while (Kind is "newline" or ",")
         {
-            _at++;
+            SkipAsLineBreak();
+        }
+    }
+
+    private void SkipAsLineBreak()
+    {
+        _tokens.ReplaceWithLineBreak(_at);
+        _at++;
+    }
+
+    private void RefuseIf(bool isSo, string why)
+    {
+        if (isSo)
+        {
+            throw new RaftConfigurationException($"{Here}: {why}");
         }
     }
 
@@ -232,33 +289,19 @@ internal sealed partial class HoconShape
 
         // A path without quotes ends at its colon, and a final backslash hides the closing quote.
         var restOfLine = _text[_tokens[_at].Index..].Split('\n', 2)[0];
+        var isAfterWord = _at > 0 && _tokens[_at - 1].Kind is "word";
         var advice = restOfLine switch
         {
             _ when restOfLine.Contains('\\') => $". {PathAdvice}",
-            ['`' or '^' or '?' or '!' or '@' or '*' or '&', ..] => ". Put the value in quotes",
+            ['`' or '^' or '?' or '!' or '@' or '*' or '&', ..] => PutInQuotes,
+            _ when isAfterWord && Kind is "assign" => PutInQuotes,
+            _ when isAfterWord && Kind is "word" => ". Put a key with spaces in quotes",
             _ => "",
         };
         return new RaftConfigurationException($"{Here}: {expected} is expected, not {found}{advice}");
     }
 
-    private static int EndOf(Lexeme token) => token.Index + token.Value.Length;
-
-    private string PlaceOf(int index)
-    {
-        var before = _text.AsSpan(0, index);
-        return $"{_file}, line {before.Count('\n') + 1}, column {index - before.LastIndexOf('\n')}";
-    }
-
-    [GeneratedRegex(
-        """
-        \G (?: (?<blank> [^\S\n]+ | \#[^\n]* | //[^\n]* ) | (?<newline> \n ) | (?<end> \z )
-        | (?<quoted> \"{3} .*? \"{3,} | " (?: [^"\\\n] | \\. )* " )
-        | \$\{ (?<path> \?? [^\s{}$"?]+ ) \} | (?<assign> [=:] )
-        | (?<mark> [{}\[\],] )
-        | (?<word> (?: (?! \+= | // ) [^\s"${}\[\]=:,\#`^?!@*&\\] )+ ) | (?<other> .[^\n]* ) )
-        """,
-        RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
-    private static partial Regex Token();
+    private static int EndOf(HoconTokens.Lexeme token) => token.Index + token.Value.Length;
 
     [GeneratedRegex("\"[^\"]*\"")]
     private static partial Regex Quoted();
@@ -278,7 +321,4 @@ internal sealed partial class HoconShape
 
     /// <summary>An include statement: its characters in the text, its place for error messages, and the file that it names.</summary>
     public sealed record Include(Range Statement, string Place, string Name);
-
-    /// <summary>A token. Its kind is the name of its regex group, or the token itself if it is punctuation.</summary>
-    private readonly record struct Lexeme(string Kind, string Value, int Index);
 }

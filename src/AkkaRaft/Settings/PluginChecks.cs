@@ -172,8 +172,8 @@ internal static class PluginChecks
         Require("default.journal.table-name", "journal");
         Require("default.tag.table-name", "tags");
         Require("tag-write-mode", "TagTable");
-        Require("default.journal.use-writer-uuid-column", "on", "true", "yes");
-        Require("delete-compatibility-mode", "off", "false", "no");
+        Require("default.journal.use-writer-uuid-column", "on", "true");
+        Require("delete-compatibility-mode", "off", "false");
         RequireColumns("default.journal.columns");
         RequireColumns("default.tag.columns");
 
@@ -195,17 +195,12 @@ internal static class PluginChecks
     /// <summary>Checks that a segment fits in min-free-disk, because the file journal rewrites a segment at startup.</summary>
     private static void CheckSegmentSize(Config config, string key, RaftSettings settings)
     {
-        try
+        // The journal plugin reports an invalid size itself.
+        var size = HoconValues.SizeOf(config.GetString(key) ?? "");
+        if (settings is { MinFreeDiskBytes: > 0 and var free, DiskDirectory.Length: > 0 } && size > free)
         {
-            if (settings is { MinFreeDiskBytes: > 0 and var free, DiskDirectory.Length: > 0 } && config.GetByteSize(key, null) > free)
-            {
-                var expected = $"at most akka-raft.min-free-disk ({free >> 10} KiB) is expected: a restart needs room for one segment";
-                throw new RaftConfigurationException(key, config.GetString(key), expected);
-            }
-        }
-        catch (Exception failure) when (failure is FormatException or OverflowException)
-        {
-            // The journal plugin reports an invalid size itself.
+            var expected = $"at most akka-raft.min-free-disk ({free >> 10} KiB) is expected: a restart needs room for one segment";
+            throw new RaftConfigurationException(key, config.GetString(key), expected);
         }
     }
 

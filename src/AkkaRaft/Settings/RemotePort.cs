@@ -24,7 +24,7 @@ internal static class RemotePort
         reader.Number(PendingKey);
     }
 
-    public static bool HasTls(Config config) => SwitchReader.Of(config, TlsKey, byDefault: false);
+    public static bool HasTls(Config config) => new SettingsReader(config).Switch(TlsKey, byDefault: false);
 
     /// <summary>Returns the setting that lets anyone in, or null if callers need a valid certificate.</summary>
     public static InsecureSetting? WhyOpen(Config config)
@@ -34,12 +34,13 @@ internal static class RemotePort
             return new InsecureSetting(TlsKey, "off", "Turn TLS on");
         }
 
-        if (!config.GetBoolean(MutualKey, @default: true))
+        var reader = new SettingsReader(config);
+        if (!reader.Switch(MutualKey, byDefault: true))
         {
             return new InsecureSetting(MutualKey, "off", $"Set {MutualKey} = on");
         }
 
-        return config.GetBoolean(SuppressKey) ? new InsecureSetting(SuppressKey, "on", $"Set {SuppressKey} = off") : null;
+        return reader.Switch(SuppressKey, byDefault: false) ? new InsecureSetting(SuppressKey, "on", $"Set {SuppressKey} = off") : null;
     }
 
     /// <summary>

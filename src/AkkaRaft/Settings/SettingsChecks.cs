@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
 
@@ -35,15 +34,6 @@ internal static class SettingsChecks
     // A larger message would hold up the heartbeats behind it.
     private const int LargestBatchBytes = 64 * 1024;
 
-    /// <summary>The keys of the section <c>akkaraft</c>, which only the program reads.</summary>
-    public static readonly IReadOnlyList<string> ProgramKeys = ["event-loop", "http", "otlp", "dashboard", "etcd"];
-
-    /// <summary>The command that changes <c>akka-raft.store-limits</c> is <c>akkaraft limits</c>, so these are easy to write.</summary>
-    private static readonly string[] MisnamedLimits = ["akkaraft.limits", "akka-raft.limits"];
-
-    /// <summary>The settings that a named state machine cannot have for itself.</summary>
-    private static readonly string[] OncePerSystem = ["tls", "store-limits", "event-loop"];
-
     public static int FrameBytes(SettingsReader reader) =>
         reader.Config.HasPath(FrameKey) ? (int)reader.Size(FrameKey, min: 2 * EnvelopeBytes, max: int.MaxValue) : DefaultFrameBytes;
 
@@ -66,7 +56,7 @@ internal static class SettingsChecks
     public static TimeSpan AtLeastElectionTimeout(SettingsReader reader, TimeSpan usual) =>
         reader.Time("akka-raft.election-timeout-max") is var election && election > usual ? election : usual;
 
-    public static string ProtocolOf(Config config) => config.GetBoolean(TlsKey) ? "akka.ssl.tcp" : "akka.tcp";
+    public static string ProtocolOf(Config config) => RemotePort.HasTls(config) ? "akka.ssl.tcp" : "akka.tcp";
 
     public static void Check(SettingsReader reader, RaftSettings settings, bool hasJournal)
     {
@@ -124,63 +114,6 @@ internal static class SettingsChecks
 
     public static void RequireClusterProvider(SettingsReader reader) => reader.Require(
         HasProvider(reader, "cluster"), ProviderKey, $"it must be 'cluster' for {ByCluster}, which finds servers through Akka.Cluster");
-
-    /// <summary>Rejects unknown and misplaced keys, because such a key would silently leave the default in effect.</summary>
-    public static void RefuseUnknownKeys(Config config)
-    {
-        // The program's section differs from ours by a hyphen. Ignoring its tls would leave a port open.
-        var libraryKeys = KeysOf(Raft.DefaultConfig, "akka-raft");
-        if (KeysOf(config, "akkaraft").Intersect(libraryKeys.Except(ProgramKeys)).FirstOrDefault() is { } ours)
-        {
-            throw WrongSection($"akkaraft.{ours}", $"akka-raft.{ours}");
-        }
-
-        if (MisnamedLimits.FirstOrDefault(config.HasPath) is { } limits)
-        {
-            throw new RaftConfigurationException(limits, "Write akka-raft.store-limits instead.");
-        }
-
-        if (KeysOf(config, "akka-raft").Intersect(ProgramKeys.Except(libraryKeys)).FirstOrDefault() is { } programs)
-        {
-            throw WrongSection($"akka-raft.{programs}", $"akkaraft.{programs}");
-        }
-
-        foreach (var section in KeysOf(config, NamedSettings.Sections).Select(NamedSettings.SectionOf))
-        {
-            if (KeysOf(config, section).Intersect(OncePerSystem).FirstOrDefault() is { } shared)
-            {
-                throw WrongSection($"{section}.{shared}", $"akka-raft.{shared}");
-            }
-        }
-
-        RefuseUnknownKeys(config, "akka-raft");
-    }
-
-    private static RaftConfigurationException WrongSection(string key, string right) =>
-        new(key, $"It is in the wrong section. Write {right} instead.");
-
-    private static void RefuseUnknownKeys(Config config, string path)
-    {
-        var known = FieldsOf(Raft.DefaultConfig, path);
-        foreach (var (key, value) in FieldsOf(config, path))
-        {
-            if (!known.TryGetValue(key, out var usual))
-            {
-                var nearest = known.Keys.MinBy(candidate => Distance(candidate, key));
-                throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {path}.{nearest}.");
-            }
-
-            // The code that reads a section without defaults checks its keys.
-            if (value.IsObject() && usual.GetObject() is { Items.Count: > 0 })
-            {
-                RefuseUnknownKeys(config, $"{path}.{key}");
-            }
-        }
-    }
-
-    // GetConfig fails if a fallback has no object at the path.
-    private static Dictionary<string, HoconValue> FieldsOf(Config config, string path) =>
-        config.HasPath(path) ? config.GetValue(path)?.GetObject()?.Items ?? [] : [];
 
     private static void CheckMembers(SettingsReader reader, RaftSettings settings)
     {
@@ -334,40 +267,4 @@ internal static class SettingsChecks
     public static bool IsName(string text) =>
         text.Length is > 0 and <= 64 && text.Any(char.IsAsciiLetterOrDigit)
         && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
-
-    /// <summary>Rejects likely typos of known keys. Other unknown keys are allowed: substitutions or plugins may use them.</summary>
-    public static void RefuseMisspelt(Config config, string section, IReadOnlyList<string> known)
-    {
-        foreach (var key in KeysOf(config, section).Except(known))
-        {
-            // Allow an edit distance of only 1 for short keys, because two edits can turn them into unrelated words.
-            if (known.FirstOrDefault(each => Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
-            {
-                throw new RaftConfigurationException($"{section}.{key}", $"The closest match is {section}.{nearest}.");
-            }
-        }
-    }
-
-    public static IReadOnlyList<string> KeysOf(Config config, string section) =>
-        config.GetValue(section)?.GetObject()?.Items.Keys.ToList() ?? [];
-
-    /// <summary>Returns the Levenshtein distance between two texts.</summary>
-    public static int Distance(string left, string right)
-    {
-        var row = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (var i = 1; i <= left.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= right.Length; j++)
-            {
-                var above = row[j];
-                var replaced = diagonal + (left[i - 1] == right[j - 1] ? 0 : 1);
-                row[j] = Math.Min(replaced, Math.Min(above, row[j - 1]) + 1);
-                diagonal = above;
-            }
-        }
-
-        return row[^1];
-    }
 }

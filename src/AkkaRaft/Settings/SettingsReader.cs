@@ -1,4 +1,3 @@
-using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
@@ -24,24 +23,24 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
 
     public string Text(string key) => Read(key, () => Config.GetString(key) ?? "", "a string is expected");
 
-    public bool Switch(string key) => Read(key, () => Config.GetBoolean(key), "on or off is expected");
+    public bool Switch(string key) => Read(
+        key,
+        () => Config.GetString(key) is ("yes" or "no") and var word && !IsAkkas(key) ? word == "yes" : Config.GetBoolean(key),
+        "on or off is expected");
+
+    public bool Switch(string key, bool byDefault) => Config.HasPath(key) ? Switch(key) : byDefault;
 
     public string Choice(string key)
     {
         var choices = Choices[key];
-        var word = Text(key) switch
-        {
-            "true" or "yes" => "on",
-            "false" or "no" => "off",
-            var text => text,
-        };
+        var word = Text(key);
         return choices.Contains(word) ? word : throw Wrong(key, $"{string.Join(", ", choices[..^1])} or {choices[^1]} is expected");
     }
 
     /// <summary>Reads a duration from 1 ms to <c>maxDays</c> days. A value outside that range probably has the wrong unit.</summary>
     public TimeSpan Time(string key, int maxDays = 1, string what = "a duration") => Bounded(
         key,
-        () => Config.GetTimeSpan(key),
+        () => IsAkkas(key) ? Config.GetTimeSpan(key) : HoconValues.DurationOf(Config.GetString(key)) ?? TimeSpan.Zero,
         TimeSpan.FromMilliseconds(1),
         TimeSpan.FromDays(maxDays),
         $"{what} from 1ms to {maxDays}d is expected, such as 150ms or 5s");
@@ -54,7 +53,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
 
     public long Size(string key, long min = 1024, long max = TiB, string what = "a size") => Bounded(
         key,
-        () => WouldOverflow(Config.GetString(key)) ? -1 : Config.GetByteSize(key) ?? -1,
+        () => HoconValues.SizeOf(Config.GetString(key)) ?? -1,
         min,
         max,
         $"{what} from {SizeText(min)} to {SizeText(max)} is expected, such as 64KiB");
@@ -100,15 +99,8 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
     public static string ToText(TimeSpan time) =>
         time.TotalSeconds >= 1 ? $"{time.TotalSeconds:0.###}s" : $"{time.TotalMilliseconds:0.###}ms";
 
-    /// <summary>Detects sizes that would overflow in Akka's parser and wrap around to a small value.</summary>
-    private static bool WouldOverflow(string? text)
-    {
-        var number = new string([.. (text ?? "").Trim().TakeWhile(character => char.IsAsciiDigit(character) || character == '.')]);
-        var unit = (text ?? "").Trim()[number.Length..].Trim();
-        var power = unit.Length == 0 ? 0 : "KMGTPEZY".IndexOf(char.ToUpperInvariant(unit[0]), StringComparison.Ordinal) + 1;
-        return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
-            && value * Math.Pow(1000, power) > 1e18;
-    }
+    /// <summary>Akka reads such a key too, so its rules hold: a duration needs no unit, and yes and no are not switches.</summary>
+    private static bool IsAkkas(string key) => key.StartsWith("akka.", StringComparison.Ordinal);
 
     private static string SizeText(long bytes) => bytes switch
     {

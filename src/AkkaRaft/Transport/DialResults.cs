@@ -50,7 +50,7 @@ internal sealed class DialResults(ActorSystem system)
         // Akka's own transport keeps only the text of these two.
         { Message: var text } when text.Contains("refused", StringComparison.Ordinal) => Refused,
         { Message: var text } when text.Contains("timed out", StringComparison.Ordinal) => TimedOut,
-        var other => FailureText.Shortened(other.Message.ReplaceLineEndings(" ").TrimEnd('.')),
+        var other => FailureText.LineOf(other),
     };
 
     /// <summary>Appends the lines from <see cref="Explain"/> to a message that does not end with a period.</summary>

@@ -96,7 +96,7 @@ public sealed class FailedSyncTests
     {
         using var folder = new TemporaryFolder();
         await using var cluster = await StartAsync(
-            $"akka-raft {{ backup-directory = {NodeConfiguration.Quote(folder.Path)}, backup-interval = 1s, backups-to-keep = 1 }}");
+            $"akka-raft {{ backup-directory = {HoconText.Quote(folder.Path)}, backup-interval = 1s, backups-to-keep = 1 }}");
         await AwaitLogAsync("wrote the backup");
 
         await using var trace = await SyscallTrace.StartAsync(cluster.ProcessId(0), Fail, Path.Combine(folder.Path, failing));
@@ -148,7 +148,7 @@ public sealed class FailedSyncTests
     {
         using var folder = new TemporaryFolder();
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
-        File.AppendAllLines(cluster.Nodes[0].ConfigFile, ["", $"{key} = {NodeConfiguration.Quote($"{folder.Path}/one/two/three")}"]);
+        File.AppendAllLines(cluster.Nodes[0].ConfigFile, ["", $"{key} = {HoconText.Quote($"{folder.Path}/one/two/three")}"]);
 
         await AssertStartFailsAsync(cluster, folder.Path);
     }

@@ -75,6 +75,14 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         return Output;
     }
 
+    /// <summary>Asserts that the program printed a status with an error, and said so with its exit code.</summary>
+    /// <returns>Its standard output.</returns>
+    public string AssertUnhealthy()
+    {
+        Assert.True(ExitCode == ExitCodes.Failure && Error.Length == 0, $"Exit code {ExitCode}. It printed: {Output}{Error}");
+        return Output;
+    }
+
     /// <summary>Asserts the exit code, and that the program printed one error line that contains all the words.</summary>
     public void AssertRefused(int exitCode, params string[] words)
     {

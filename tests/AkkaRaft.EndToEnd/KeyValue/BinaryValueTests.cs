@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Connection;
@@ -38,7 +39,7 @@ public sealed class BinaryValueTests
             [$"from-file =base64 {Convert.ToBase64String(AllBytes)}", "from-input =base64 //4=", "text = v\u00e4lue", ""], lines);
         var watched = Succeeded(await CommandLineRun.RunAsync(["watch", "from-input", "--from", "1", "--count", "1", .. contact]));
         Assert.EndsWith("set from-input =base64 //4=\n", watched.Output);
-        var cas = await CommandLineRun.RunAsync(["cas", "from-input", "v", "--value", "\ufffd\ufffd", .. contact]);
+        var cas = await CommandLineRun.RunAsync(["cas", "from-input", "v", "--value", "//4=", .. contact]);
         Assert.Equal(ExitCodes.Failure, cas.ExitCode);
         Assert.Contains("base64 //4=", cas.Error);
     }
@@ -50,6 +51,26 @@ public sealed class BinaryValueTests
     public async Task An_argument_that_is_not_text_is_refused_before_any_request(params string[] arguments) =>
         (await CommandLineRun.RunEscapedAsync([.. arguments, "--contact", "127.0.0.1:1"]))
             .AssertRefused(ExitCodes.WrongUse, $"Argument {arguments.Length} is not text", "--file");
+
+    [Fact]
+    public async Task Control_characters_are_text_in_rows_and_exact_in_get_and_JSON()
+    {
+        const string key = "/h\nforged = 1";
+        const string value = "\u001b[2J\r";
+        const string row = @"/h\nforged = 1 = \u001B[2J\r";
+        await using var cluster = TestCluster.Start(nodes: 1);
+        await cluster.SetAsync(key, value);
+        string[] contact = ["--timeout", "60", "--contact", ContactPoint.ShortName(cluster.Nodes[0].Contact)];
+
+        Assert.Equal($"{row}\n", await OutputAsync("list", "/h"));
+        Assert.EndsWith($" set {row}\n", await OutputAsync("watch", "/h", "--from", "1", "--count", "1"));
+        Assert.Equal($"{value}\n", Encoding.UTF8.GetString(Succeeded(await CommandLineRun.RunAsync(["get", key, .. contact])).OutputBytes));
+        var item = JsonElement.Parse(await OutputAsync("list", "/h", "--json")).GetProperty("items")[0];
+        Assert.Equal((key, value), (item.GetProperty("key").GetString(), item.GetProperty("value").GetString()));
+
+        async Task<string> OutputAsync(params string[] command) =>
+            Succeeded(await CommandLineRun.RunAsync([.. command, .. contact])).Output;
+    }
 
     [Fact]
     public async Task A_value_that_begins_with_an_at_sign_is_not_read_as_a_response_file()

@@ -16,7 +16,7 @@ public sealed class AlarmTests
 
         await Task.WhenAll(ThreeNodes.All.Select(node => shops.AwaitReadyAsync(node, warning: "the shop is full")));
         await shops.AwaitLogAsync("the shop is full");
-        var status = (await shops.AskAsync("status", "--name", "orders")).AssertSucceeded();
+        var status = (await shops.AskAsync("status", "--name", "orders")).AssertUnhealthy();
         Assert.Equal(1, status.AsSpan().Count("Error: the shop is full"));
 
         // A server that starts from a snapshot applies no command that would raise it.

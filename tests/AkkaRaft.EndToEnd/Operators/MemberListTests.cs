@@ -49,9 +49,11 @@ public sealed class MemberListTests
         }
 
         await Eventually.IsTrueAsync(
-            "the follower to be up to date", async () => RowOfFollower(await OutputAsync("member", "list")).Contains("up to date"));
+            "the follower to be up to date",
+            async () => await shops.AskAsync(["member", "list", .. target]) is { ExitCode: 0 } run
+                && RowOfFollower(run.Output).Contains("up to date"));
 
-        async Task<string> OutputAsync(params string[] command) => (await shops.AskAsync([.. command, .. target])).AssertSucceeded();
+        async Task<string> OutputAsync(params string[] command) => (await shops.AskAsync([.. command, .. target])).AssertUnhealthy();
 
         async Task<JsonElement> JsonOfAsync(string list, string key, params string[] command) =>
             JsonElement.Parse(await OutputAsync([.. command, "--json"])).GetProperty(list).EnumerateArray()

@@ -94,7 +94,7 @@ public sealed class ProgramAdviceTests
         await HealthChecks.AwaitAsync(etcd, "/health", HttpStatusCode.ServiceUnavailable, "NOSPACE");
         Assert.Equal(HttpStatusCode.OK, (await HealthChecks.GetAsync(etcd, "/health?exclude=CORRUPT&exclude=NOSPACE"))?.Status);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await HealthChecks.GetAsync(etcd, "/health?exclude=CORRUPT"))?.Status);
-        Assert.Contains("Error: NOSPACE", (await RunAsync(cluster, "status")).AssertSucceeded());
+        Assert.Contains("Error: NOSPACE", (await RunAsync(cluster, "status")).AssertUnhealthy());
         await LineAsync("NOSPACE");
         await Eventually.IsTrueAsync("the metric", async () => (await HealthChecks.GetAsync(http, "/metrics"))!.Value.Text
             .Split('\n').Any(line => line.Contains("raft_problem_kind=\"alarm\"") && line.Contains("} 1")));

@@ -413,7 +413,7 @@ public sealed class SafeguardTests
         await using var nodes = Of(kind);
         var folder = nodes.PathOf("backups");
         File.WriteAllText(folder, "a file in the folder's place");
-        nodes.Hocon = $"akka-raft {{ backup-directory = {NodeConfiguration.Quote(folder)}, backup-interval = 1s }}";
+        nodes.Hocon = $"akka-raft {{ backup-directory = {HoconText.Quote(folder)}, backup-interval = 1s }}";
         await nodes.StartAsync(All);
         await nodes.AwaitReadyAsync(0, warning);
         await nodes.AwaitLogAsync(nameof(ProblemKind.BackupsFail));

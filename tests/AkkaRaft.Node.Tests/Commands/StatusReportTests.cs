@@ -2,6 +2,7 @@ using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Connection;
 using Spectre.Console;
@@ -51,6 +52,28 @@ public sealed class StatusReportTests
         var down = report with { Status = report.Status! with { DownReason = "a write to the journal failed" } };
 
         Assert.Equal("Cluster test: the servers of all nodes that answer are down.", ClusterSummary.Of([down, Silent("node2")]).ToText());
+    }
+
+    [Theory]
+    [InlineData(ProblemKind.StatesDisagree, true)]
+    [InlineData(ProblemKind.DiskFull, true)]
+    [InlineData(ProblemKind.TooFewVoters, false)]
+    public void The_status_fails_exactly_if_it_prints_an_error(ProblemKind kind, bool isError)
+    {
+        var report = Report("node1", RaftRole.Leader, term: 3);
+        NodeReport[] reports = [report with { Status = report.Status! with { Problems = [new(kind, "it hurts")] } }, Silent("node2")];
+
+        Assert.Equal(isError, StatusReport.ToJson(reports).Contains("Error: it hurts"));
+        Assert.Equal(isError, StatusReport.HasError(reports));
+    }
+
+    [Fact]
+    public void A_cell_shows_control_characters_as_text()
+    {
+        var report = Report("node1", RaftRole.Follower, term: 0);
+        var down = report with { Status = report.Status! with { DownReason = "a\n\u001b[2J" } };
+
+        Assert.Contains(@"down: a\n\u001B[2J", Rendered(StatusReport.ToTable([down])));
     }
 
     [Fact]
@@ -174,7 +197,7 @@ public sealed class StatusReportTests
         var node = JsonElement.Parse(StatusReport.ToJson(reports)).GetProperty("nodes")[1];
 
         Assert.Equal(["Pending timers: 2.", "Last event: 7.", "Handler mail: position 3, backlog 4."], EventReport.LinesOf(reports));
-        Assert.EndsWith("It fails at event 4: no  server", EventReport.TextOf(handler));
+        Assert.EndsWith(@"It fails at event 4: no\u001B\nserver", PlainText.OneLine(EventReport.TextOf(handler)));
         Assert.Equal(2, node.GetProperty("pendingTimers").GetInt64());
         Assert.Equal(7, node.GetProperty("lastEvent").GetInt64());
         Assert.Equal(4, node.GetProperty("handlers")[0].GetProperty("failedAt").GetInt64());

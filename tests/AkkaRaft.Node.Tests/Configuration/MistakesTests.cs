@@ -157,7 +157,7 @@ public sealed class MistakesTests : IDisposable
         var included = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Path, @"my\raft")).FullName, "included.conf");
         File.WriteAllText(included, "a = 1");
 
-        var file = NodeConfiguration.Load(_folder.File("node.conf", $"include {NodeConfiguration.Quote(included)}"));
+        var file = NodeConfiguration.Load(_folder.File("node.conf", $"include {HoconText.Quote(included)}"));
 
         Assert.Equal($"{included}, line 1, column 1", file.PlaceOf("a"));
     }

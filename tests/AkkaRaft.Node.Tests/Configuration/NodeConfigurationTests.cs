@@ -87,7 +87,7 @@ public sealed class NodeConfigurationTests : IDisposable
         Assert.Equal("akka.tcp://x@127.0.0.1:1", file.Config.GetString("address"));
         Assert.Equal([1, 2], file.Config.GetIntList("list"));
         Assert.Equal("", file.Config.GetString("empty"));
-        Assert.Equal("--set port=4711, line 1, column 1", file.PlaceOf("port"));
+        Assert.Equal("--set port, line 1, column 1", file.PlaceOf("port"));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class NodeConfigurationTests : IDisposable
     [Theory]
     [InlineData("a {\n  b = 1", "line 2, column 8", "'}' for the object a opened at")]
     [InlineData("a { b = 1 }\n}\nc = 2", "line 2, column 1", "a key is expected, not }")]
-    [InlineData("{ a = 1 }", "line 1, column 1", "a key is expected, not {")]
+    [InlineData("{ a = 1 }\nb = 2", "line 2, column 1", "the end of the text is expected, not b")]
     [InlineData("a = 1\nb = \"open\nc = 2", "line 2, column 5", "a value for b")]
     [InlineData("a b c\nd = 1", "line 1, column 3", "'=' or '{' after the key a")]
     [InlineData("a.b. = 1", "line 1, column 1", "a key without empty parts")]
@@ -115,14 +115,13 @@ public sealed class NodeConfigurationTests : IDisposable
     [InlineData("a = [1, 2\nb = 3", "line 2, column 3", "',' or ']' in the list a")]
     [InlineData("a = [1, 2", "line 1, column 10", "',' or ']' in the list a")]
     [InlineData("a = ]", "line 1, column 5", "a value for a")]
-    [InlineData("a = 1\na += 2", "line 2, column 3", "'=' or '{' after the key a")]
+    [InlineData("a = 1\na += 2", "line 2, column 3", "+= is not supported")]
     [InlineData("a = 1, b = ${?HOME}", "line 1, column 12", "--set b=VALUE")]
-    [InlineData("a { x = 1 }\nb = ${a} { y = 2 }", "line 2, column 10", "a new line after the value of b")]
-    [InlineData("a { x = 1 }, b = 2", "line 1, column 12", "a new line after the value of a")]
+    [InlineData("a { x = 1 }\nb = ${a} { y = 2 }", "line 2, column 10", "joining objects or lists is not supported")]
     [InlineData("a = akka.tcp://x@h:1", "line 1, column 13", "a new line after the value of a")]
     [InlineData("a = 1\nb = ${no.such.value}", "line 2, column 5", "no.such.value")]
-    [InlineData("x { include \"cluster.conf\" }", "line 1, column 13", "'=' or '{' after the key x.include")]
-    [InlineData("include file(\"cluster.conf\")", "line 1, column 9", "'=' or '{' after the key include")]
+    [InlineData("x { include \"cluster.conf\" }", "line 1, column 13", "an include inside an object is not supported")]
+    [InlineData("include file(\"cluster.conf\")", "line 1, column 9", "file(…) and their like are not supported")]
     public void What_Akka_would_misinterpret_is_refused(string text, string place, string expected)
     {
         var node = Write("node.conf", text);

@@ -2,6 +2,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Configuration;
 
@@ -104,8 +105,13 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
-    public void A_file_may_define_keys_of_its_own() =>
-        NodeSettings.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akka-raft.data-directory=elsewhere"));
+    public void A_file_may_define_keys_of_its_own()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.File("node.conf", "include \"node1.conf\"\nakkaraft { postgres = \"Host=db\", ttl = 5s }");
+
+        Assert.Equal("5s", NodeSettings.Load(NodeConfiguration.Load(file)).Config.GetString("akkaraft.ttl"));
+    }
 
     /// <summary>Akka's hook would end the actor system during the start, and stop the server while the etcd API still needs it.</summary>
     [Fact]

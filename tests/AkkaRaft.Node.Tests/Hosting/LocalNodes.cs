@@ -25,7 +25,7 @@ internal sealed class LocalNodes(int count) : IAsyncDisposable
         var overrides = $$"""
             akka.loglevel = WARNING
             akka-raft { listen-before-forming = 1ms, election-timeout-min = 200ms, election-timeout-max = 400ms }
-            include {{NodeConfiguration.Quote(ExtraFileOf(node))}}
+            include {{HoconText.Quote(ExtraFileOf(node))}}
             """;
         var file = ClusterFiles.Write(_folder.Path, Ports, _folder.Path, "test", overrides)[node].ConfigFile;
         var configuration = NodeConfiguration.Load(file);

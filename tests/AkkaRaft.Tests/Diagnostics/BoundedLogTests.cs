@@ -35,6 +35,20 @@ public sealed class BoundedLogTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void A_field_or_an_exception_cannot_forge_a_line()
+    {
+        const string forged = "a\n[INFO] \u001b[2J\u009b\u202eé";
+
+        _log.Error(new InvalidOperationException("outer", new FormatException(forged)), "{Key}", forged);
+
+        var entry = ExpectMsg<Error>();
+        const string shown = @"a\n[INFO] \u001B[2J\u009B\u202Eé";
+        Assert.Equal(shown, $"{entry.Message}");
+        Assert.Contains($"FormatException: {shown}", $"{entry.Cause}");
+        Assert.DoesNotContain('\u001b', $"{entry} {entry.Cause.Message}");
+    }
+
+    [Fact]
     public void A_long_value_keeps_its_start_and_its_end()
     {
         _log.Error("{Why}", $"It failed: {new string('x', 1_000_000)}. Restart it.");

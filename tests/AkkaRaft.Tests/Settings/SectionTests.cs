@@ -18,6 +18,11 @@ public sealed class SectionTests
     [InlineData("akka-raft.limits.quota = 1GiB", "akka-raft.store-limits")]
     [InlineData("akka-raft.etcd.port = 2379", "akkaraft.etcd")]
     [InlineData("akka-raft.state-machines.orders.tls.ca = ca.crt", "akka-raft.tls")]
+    [InlineData("akka.raft.data-directory = data", "akka-raft.data-directory")]
+    [InlineData("akka { remote { akka-raft.join = on } }", "akka-raft.join")]
+    [InlineData("AkkaRaft.join = on", "akka-raft.join")]
+    [InlineData("akka_raft.etcd.port = 2379", "akkaraft.etcd")]
+    [InlineData("\"akka-raft.join\" = on", "akka-raft.join")]
     public void A_key_in_the_wrong_section_is_refused_with_the_right_one(string setting, string right)
     {
         var config = ConfigurationFactory.ParseString(setting);
@@ -39,7 +44,11 @@ public sealed class SectionTests
         Assert.Contains("Write akka-raft.tls instead.", refusal.Message);
     }
 
-    [Fact]
-    public void The_sections_of_the_program_and_of_the_user_are_left_alone() =>
-        Raft.CreateSetup(ConfigurationFactory.ParseString("akkaraft { etcd.port = 2379, postgres = \"Host=db\" }"));
+    [Theory]
+    [InlineData("akkaraft { etcd.port = 2379, postgres = \"Host=db\" }")]
+    [InlineData("node1.akka-raft.server-id = node1")]
+    [InlineData("raft.members = [ann], data-directory = data")]
+    [InlineData("akka.raft.of-another-library = on")]
+    public void The_sections_of_the_program_and_of_the_user_are_left_alone(string settings) =>
+        Assert.Null(Record.Exception(() => Raft.CreateSetup(ConfigurationFactory.ParseString(settings))));
 }

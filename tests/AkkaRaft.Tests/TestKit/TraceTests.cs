@@ -31,7 +31,7 @@ public sealed class TraceTests() : RaftTestKit(seed: 5, config: "akka.test.singl
 
         var lines = Network.Trace.ToMermaid().Split(Environment.NewLine);
 
-        Assert.Contains(lines, line => line.StartsWith("    client1->>") && line.Contains("propose a#59;b #35;#60;c#62;xxx"));
+        Assert.Contains(lines, line => line.StartsWith("    client1->>") && line.Contains(@"propose a#59;b\n#35;#60;c#62;xxx"));
         Assert.All(lines, line => Assert.InRange(line.Length, 1, 320));
     }
 

@@ -27,9 +27,7 @@ internal static class HandlerCommand
     {
         var status = await call.NewView().LeaderStatusAsync();
         var lines = status.EventHandlers.Select(EventReport.TextOf).DefaultIfEmpty("There are no event handlers.");
-        call.Print(
-            string.Join(Environment.NewLine, lines),
-            new { lastEvent = status.LastEventPosition, handlers = status.EventHandlers.Select(EventReport.ToJson) });
+        call.Print(lines, new { lastEvent = status.LastEventPosition, handlers = status.EventHandlers.Select(EventReport.ToJson) });
     }
 
     private static async Task SkipAsync(ClientCall call, string name, long position)

@@ -8,6 +8,7 @@ using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Sharding.Hosting;
 
 namespace AkkaRaft.Node.Commands.Administration;
@@ -58,7 +59,7 @@ internal static class InspectCommand
             }
 
             var snapshot = SnapshotInspection.Of(path);
-            Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(snapshot)) : ToText(snapshot));
+            TextOutput.Print(json ? JsonSerializer.Serialize(ToJson(snapshot)) : ToText(snapshot));
             return snapshot.Error is null ? ExitCodes.Success : ExitCodes.Failure;
         }
 
@@ -75,8 +76,8 @@ internal static class InspectCommand
 
         var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
         var broken = obstacle is null && inspection.Errors.Count == 0 ? DataDirectoryInspection.FindBrokenWrite(path, journal) : null;
-        Console.WriteLine(
-            json ? JsonSerializer.Serialize(ToJson(inspection, broken), JsonSerializerOptions.Web) : ToText(inspection, broken));
+        TextOutput.Print(
+            json ? [JsonSerializer.Serialize(ToJson(inspection, broken), JsonSerializerOptions.Web)] : LinesOf(inspection, broken));
         return inspection.Errors.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -84,8 +85,8 @@ internal static class InspectCommand
     {
         var inspection = await DataDirectoryInspection.OfRegionAsync(path, journal, isInUse);
         var broken = !isInUse && inspection.Errors.Count == 0 ? DataDirectoryInspection.FindBrokenWrite(path, journal) : null;
-        Console.WriteLine(
-            json ? JsonSerializer.Serialize(ToJson(inspection, broken), JsonSerializerOptions.Web) : ToText(inspection, broken));
+        TextOutput.Print(
+            json ? [JsonSerializer.Serialize(ToJson(inspection, broken), JsonSerializerOptions.Web)] : LinesOf(inspection, broken));
         return inspection.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -98,18 +99,18 @@ internal static class InspectCommand
             var regions = backup.Regions.Select(region => $"The region '{region.Name}' has {region.Groups.Count} groups"
                 + (region.WhyIncomplete() is { } lacking ? $", but is INCOMPLETE: {lacking}." : "."));
             string[] lines = [$"{name}: {backup.SizeBytes} bytes, SHA-256 {backup.Checksum}.", .. regions, "All checksums are valid."];
-            Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(path, backup)) : string.Join(Environment.NewLine, lines));
+            TextOutput.Print(json ? [JsonSerializer.Serialize(ToJson(path, backup))] : lines);
             return ExitCodes.Success;
         }
         catch (Exception error) when (error is InvalidDataException or SerializationException)
         {
             var text = $"{name}: {LabelOf(isDamaged: error is InvalidDataException)}: {error.Message}";
-            Console.WriteLine(json ? JsonSerializer.Serialize(new { file = path, error = error.Message }) : text);
+            TextOutput.Print(json ? JsonSerializer.Serialize(new { file = path, error = error.Message }) : text);
             return ExitCodes.Failure;
         }
     }
 
-    private static string ToText(InspectedDirectory inspection, string? brokenWrite)
+    private static IEnumerable<string> LinesOf(InspectedDirectory inspection, string? brokenWrite)
     {
         string?[] lines =
         [
@@ -118,23 +119,23 @@ internal static class InspectCommand
             .. StateOf(inspection),
             .. VerdictOn(inspection.Errors, inspection.IsDamaged, brokenWrite),
         ];
-        return string.Join(Environment.NewLine, lines.OfType<string>());
+        return lines.OfType<string>();
     }
 
-    private static string ToText(RegionInspection inspection, string? brokenWrite)
+    private static IEnumerable<string> LinesOf(RegionInspection inspection, string? brokenWrite)
     {
         string?[] lines =
         [
             $"{inspection.Directory}: {(inspection.Node is { } id ? $"node {id}" : "a node")} of region '{inspection.Region}'.",
             inspection.Facts?.ToString(),
-            .. inspection.Replicas.SelectMany(replica => LinesOf(replica.Key, replica.Value)),
+            .. inspection.Replicas.SelectMany(replica => LinesOfReplica(replica.Key, replica.Value)),
             inspection is { Replicas.Count: 0, Errors.Count: 0 } ? "The node has no replicas." : null,
             .. VerdictOn(inspection.Errors, inspection.IsDamaged, brokenWrite),
             inspection.Ban is { } ban ? $"BANNED {ban}" : null,
         ];
-        return string.Join(Environment.NewLine, lines.OfType<string>());
+        return lines.OfType<string>();
 
-        static IEnumerable<string> LinesOf(int group, InspectedDirectory replica) =>
+        static IEnumerable<string> LinesOfReplica(int group, InspectedDirectory replica) =>
         [
             $"Group {(group == RegionGroup.Placement ? "placement" : group)}: replica {replica.Identity.Server}.",
             .. StateOf(replica).Select(line => $"  {line}"),

@@ -15,6 +15,7 @@ internal static class MemberCommand
 {
     public static Command Create()
     {
+        const string listHelp = "Shows the members according to the leader, with their lag and health; exit code 1 if it prints an error.";
         const string addHelp = "Adds a server that runs with akka-raft.join = on, and waits until it becomes a voter.";
         var name = Parameters.Text("NAME", "The member's name: akka-raft.server-id in its configuration.");
         var address = Parameters.Text("ADDRESS", "The member's address: host:port or akka.tcp://system@host:port (akka.ssl.tcp with TLS).");
@@ -22,8 +23,8 @@ internal static class MemberCommand
         var noWait = Parameters.Flag("--no-wait", "Do not wait for the member to catch up. It still becomes a voter afterwards.");
         return new Command("member", "Shows and changes the members of a running cluster.")
         {
-            ClientCall.Define("list", "Shows the members according to the leader, with their lag and their health.", [], async call =>
-                await WriteAsync(call, await call.NewView().LeaderStatusAsync()), RegionScope.OneGroup),
+            ClientCall.Define("list", listHelp, [], async call =>
+                call.Failed = !await WriteAsync(call, await call.NewView().LeaderStatusAsync()), RegionScope.OneGroup),
             ClientCall.Define("add", addHelp, [name, address, learner, noWait], call =>
             {
                 var change = new AddMember(IdIn(call), AddressIn(call), Incarnation: 0, call.Get(learner));
@@ -58,10 +59,12 @@ internal static class MemberCommand
         await WriteAsync(call, status);
     }
 
-    private static async Task WriteAsync(ClientCall call, RaftStatus status)
+    /// <summary>Prints the members. Returns whether all that have answered are healthy.</summary>
+    private static async Task<bool> WriteAsync(ClientCall call, RaftStatus status)
     {
         var answers = await Task.WhenAll(status.Members.Select(member => AskAsync(call, member, status)));
         var reports = answers.ToDictionary(report => new ServerId(report.Name));
+        var faults = answers.Select(report => report.Status).OfType<RaftStatus>().SelectMany(FaultsOf).Distinct().ToList();
         if (call.Json)
         {
             Console.WriteLine(JsonSerializer.Serialize(new
@@ -82,7 +85,7 @@ internal static class MemberCommand
                     hasData = !status.MembersWithoutData.Contains(member.Id),
                 }),
             }));
-            return;
+            return faults.Count == 0;
         }
 
         var table = new Table().Border(TableBorder.Rounded).AddColumns("name", "address", "role", "last index", "lag", "state");
@@ -91,15 +94,13 @@ internal static class MemberCommand
             var role = member.Id == status.Server ? "leader" : RoleOf(member.Id, status);
             var lag = StatusReport.LagOf(reports[member.Id], status);
             table.AddRow(
-                Markup.Escape(member.Id.Value), Markup.Escape(member.Address), role, LastIndexOf(member.Id, status)?.ToString() ?? "-",
-                lag?.ToString() ?? "-", Markup.Escape(StateOf(member.Id, status, reports[member.Id].Status, lag)));
+                TextOutput.Cell(member.Id.Value), TextOutput.Cell(member.Address), role, LastIndexOf(member.Id, status)?.ToString() ?? "-",
+                lag?.ToString() ?? "-", TextOutput.Cell(StateOf(member.Id, status, reports[member.Id].Status, lag)));
         }
 
         StatusReport.Write(table);
-        foreach (var fault in answers.Select(report => report.Status).OfType<RaftStatus>().SelectMany(FaultsOf).Distinct())
-        {
-            Console.WriteLine($"Error: {fault}");
-        }
+        TextOutput.Print(faults.Select(fault => $"Error: {fault}"));
+        return faults.Count == 0;
     }
 
     /// <summary>The leader knows which entries a member has. Only the member knows what it has applied, and whether it serves.</summary>

@@ -72,7 +72,7 @@ internal static class RecoveryCommands
         });
         var header = restored.Header!;
         var kept = restored.IsOfStore() ? "; leases were kept" : "";
-        Console.WriteLine(
+        TextOutput.Print(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
             + $" '{header.ClusterId}'. Client sessions were closed{kept}. {NextSteps(settings)}");
         return ExitCodes.Success;
@@ -91,7 +91,7 @@ internal static class RecoveryCommands
         var survivor = await WorkProgress.ShowAsync(
             json: false, progress => DataDirectoryInspection.OfAsync(data, journal, snapshots, progress: progress));
         DataRecovery.CheckSurvivor(survivor);
-        Console.WriteLine(
+        TextOutput.Print(
             $"{survivor.Path} holds the log of '{survivor.Identity.Server}' up to entry {survivor.Journal.State.LastIndex} in term"
             + $" {survivor.Journal.State.CurrentTerm}. Any later entries on other members will be lost, even if they"
             + " were committed. All entries in this log will be kept, even if they were never acknowledged to clients.");
@@ -101,7 +101,7 @@ internal static class RecoveryCommands
         }
 
         var path = await WorkProgress.ShowAsync(json: false, progress => new DataRecovery(node, progress).RecoverAsync(survivor));
-        Console.WriteLine(
+        TextOutput.Print(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', with the data of '{survivor.Identity.Server}'."
             + $" {NextSteps(settings)}");
         return ExitCodes.Success;

@@ -41,9 +41,9 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
             using var backup = RegionBackupFile.Open(path);
             var contents = string.Join(" and ", backup.Regions.Select(saved => $"the {saved.Groups.Count} groups of '{saved.Name}'"));
             var regions = backup.Regions.Select(saved => new { name = saved.Name, groups = saved.Groups.Count });
+            var done = $"{path}: backed up {contents}, {backup.SizeBytes} bytes from {source.Answer.Status.Node}, read back and checked.";
             call.Print(
-                $"{path}: backed up {contents}, {backup.SizeBytes} bytes from {source.Answer.Status.Node}, read back and checked."
-                + SnapshotCommands.LeftOutText(leftOut),
+                [done, .. SnapshotCommands.LeftOutLines(leftOut)],
                 new { file = path, regions, sizeBytes = backup.SizeBytes, sha256 = backup.Checksum, leftOut });
         }
         catch (TimeoutException silent)

@@ -44,8 +44,9 @@ internal static class SnapshotCommands
             var index = summary.Index.Value;
             var sizeBytes = summary.SizeBytes;
             var leftOut = call.OtherStateMachines;
+            var done = $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.";
             call.Print(
-                $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.{LeftOutText(leftOut)}",
+                [done, .. LeftOutLines(leftOut)],
                 new { file = path, index, term = summary.Term.Value, sizeBytes, sha256 = summary.Checksum, digest, leftOut });
         }, RegionScope.WholeRegion);
     }
@@ -59,9 +60,9 @@ internal static class SnapshotCommands
     }
 
     /// <summary>Returns the line about the rest of a host, given the options that select it. Empty if there is no rest.</summary>
-    public static string LeftOutText(IReadOnlyList<string> options) => options.Count == 0
-        ? ""
-        : $"{Environment.NewLine}The host has state machines that are not in this file. Back them up with: {string.Join("; ", options)}";
+    public static IEnumerable<string> LeftOutLines(IReadOnlyList<string> options) => options.Count == 0
+        ? []
+        : [$"The host has state machines that are not in this file. Back them up with: {string.Join("; ", options)}"];
 
     private static async Task<(BackupSummary Summary, string? Digest)> DownloadAsync(
         RaftClient client, NodeReport server, string path, WorkProgress progress)

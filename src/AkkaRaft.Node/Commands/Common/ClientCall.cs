@@ -8,6 +8,7 @@ using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 using Spectre.Console;
@@ -109,16 +110,23 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
     public TimeSpan TimeoutOr(double seconds) => TimeSpan.FromSeconds(parsed.GetValue<double?>(TimeoutOption) ?? seconds);
 
-    public void Print(string text, object json)
+    public void Print(string line, object json) => Print([line], json);
+
+    public void Print(IEnumerable<string> lines, object json)
     {
         if (OneOfMany is { } output)
         {
-            output.Lines.AddRange(text.Split(Environment.NewLine));
+            output.Lines.AddRange(lines);
             output.Results.Add(json);
-            return;
         }
-
-        Console.WriteLine(Json ? JsonSerializer.Serialize(json) : text);
+        else if (Json)
+        {
+            Console.WriteLine(JsonSerializer.Serialize(json));
+        }
+        else
+        {
+            TextOutput.Print(lines);
+        }
     }
 
     /// <summary>Runs the command on one of many groups, over this call's actor system.</summary>
@@ -242,7 +250,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
     private static string AskForPassword(string name) =>
         AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error), Interactive = InteractionSupport.Yes })
-            .Prompt(new TextPrompt<string>($"Password for {Markup.Escape(name)}:").Secret(mask: null));
+            .Prompt(new TextPrompt<string>($"Password for {TextOutput.Cell(name)}:").Secret(mask: null));
 
     private async Task<int> RunAsync(Func<Task> run)
     {

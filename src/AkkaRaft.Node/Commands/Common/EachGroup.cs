@@ -32,7 +32,7 @@ internal static class EachGroup
 
         var lines = groups.SelectMany(group => group.AllLines().Select(line => $"group {group.Number}: {line}"));
         var results = groups.Select(group => new { group = group.Number, results = group.Results, error = group.Failure?.Message });
-        call.Print(string.Join(Environment.NewLine, lines), new { region, groups = results });
+        call.Print(lines, new { region, groups = results });
         var failures = groups.Select(group => group.Failure).OfType<NodeException>().ToList();
         if (failures.Count > 0)
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Numerics;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Common;
 
@@ -10,6 +11,7 @@ internal static class Parameters
 {
     /// <summary>About 30 years, which is far from overflowing a <see cref="TimeSpan"/>.</summary>
     private const double MaxDurationSeconds = 1e9;
+    private const string Size = "a size, like 64KiB or 2GiB";
 
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
@@ -37,14 +39,14 @@ internal static class Parameters
     };
 
     public static Option<long?> SizeOption(string name, string description) =>
-        new(name) { Description = description, CustomParser = result => Parse<long>(name, result, ToSize, "a size, like 64KiB or 2GiB") };
+        new(name) { Description = description, CustomParser = result => Parse(name, result, HoconValues.SizeOf, Size) };
 
     /// <summary>Creates an option for a size. The word <c>unlimited</c> stands for <see cref="long.MaxValue"/>.</summary>
     public static Option<long?> SizeOrUnlimitedOption(string name, string description) => new(name)
     {
         Description = description,
         CustomParser = result => Parse<long>(
-            name, result, text => text == "unlimited" ? long.MaxValue : ToSize(text), "a size, like 64KiB or 2GiB, or unlimited"),
+            name, result, text => text == "unlimited" ? long.MaxValue : HoconValues.SizeOf(text), $"{Size}, or unlimited"),
     };
 
     public static Argument<TimeSpan> Duration(string name, string description) =>
@@ -107,26 +109,8 @@ internal static class Parameters
     }
 
     /// <summary>Parses a duration, or returns null. The minimum is 1 ms, because timers count whole milliseconds.</summary>
-    public static TimeSpan? ToDuration(string text)
-    {
-        var unit = text.TrimStart("0123456789.".ToCharArray());
-        var isNumber = double.TryParse(text[..^unit.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number);
-        var seconds = number * unit switch { "ms" => 0.001, "s" => 1, "m" => 60, "h" => 3_600, "d" => 86_400, _ => double.NaN };
-        return isNumber && seconds is >= 0.001 and < MaxDurationSeconds ? TimeSpan.FromSeconds(seconds) : null;
-    }
-
-    private static long? ToSize(string text)
-    {
-        var unit = text.TrimStart("0123456789".ToCharArray());
-        var shift = unit switch { "" or "B" => 0, "KiB" => 10, "MiB" => 20, "GiB" => 30, "TiB" => 40, _ => -1 };
-        if (shift < 0 || !long.TryParse(text[..^unit.Length], out var count))
-        {
-            return null;
-        }
-
-        var fits = count <= long.MaxValue >> shift;
-        return fits ? count << shift : null;
-    }
+    public static TimeSpan? ToDuration(string text) =>
+        HoconValues.DurationOf(text) is { TotalMilliseconds: >= 1, TotalSeconds: < MaxDurationSeconds } time ? time : null;
 
     private static TimeSpan? ParseDuration(string name, ArgumentResult result) =>
         Parse<TimeSpan>(name, result, ToDuration, "a duration. Use a number with a unit, like 500ms, 10s, 5m, 2h or 1d");

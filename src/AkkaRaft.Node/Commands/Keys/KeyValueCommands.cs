@@ -57,7 +57,7 @@ internal static class KeyValueCommands
             call.Failed = read is null;
             if (call.Get(consistency) == Consistency.Local)
             {
-                Console.Error.WriteLine("Read from one node's own state: it may be arbitrarily stale.");
+                TextOutput.Note("Read from one node's own state: it may be arbitrarily stale.");
             }
 
             if (call.Json)
@@ -66,7 +66,7 @@ internal static class KeyValueCommands
             }
             else if (read is null)
             {
-                Console.Error.WriteLine($"'{call.Get(key)}' has no value.");
+                TextOutput.Note($"'{call.Get(key)}' has no value.");
             }
             else
             {
@@ -100,7 +100,7 @@ internal static class KeyValueCommands
             call.Failed = !compared.Succeeded;
             if (call.Failed && !call.Json)
             {
-                Console.Error.WriteLine($"Nothing was written: '{call.Get(key)}' has {KeyOutput.Describe(compared.Current)}.");
+                TextOutput.Note($"Nothing was written: '{call.Get(key)}' has {KeyOutput.Describe(compared.Current)}.");
                 return;
             }
 
@@ -133,7 +133,7 @@ internal static class KeyValueCommands
 
             await foreach (var entry in entries)
             {
-                Console.WriteLine(KeyOutput.ToLine(entry.Key, entry.Value));
+                TextOutput.Print(KeyOutput.ToLine(entry.Key, entry.Value));
             }
         });
     }
@@ -183,7 +183,7 @@ internal static class KeyValueCommands
         Console.WriteLine(KeyOutput.TextOf(value));
         if (!value.IsText)
         {
-            Console.Error.WriteLine($"The value is not text: its {value.Length} bytes are shown in base64. Use --raw for the raw bytes.");
+            TextOutput.Note($"The value is not text: its {value.Length} bytes are shown in base64. Use --raw for the raw bytes.");
         }
     }
 }

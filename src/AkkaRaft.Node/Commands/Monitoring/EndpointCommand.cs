@@ -42,7 +42,7 @@ internal static class EndpointCommand
                 ? $"{name} is healthy: answered in {each.tookMilliseconds:0.0} ms."
                 : $"{name} is not healthy (the check took {each.tookMilliseconds:0.0} ms). {each.why}";
         });
-        call.Print(string.Join(Environment.NewLine, lines), new { endpoints });
+        call.Print(lines, new { endpoints });
         call.Failed = endpoints.Any(each => !each.healthy);
     }
 

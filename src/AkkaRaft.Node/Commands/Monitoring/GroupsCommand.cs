@@ -82,7 +82,7 @@ internal static class GroupsCommand
             lines.AddRange(["", $"The host also runs {others}. Before you stop a node, leave out the name to check all regions."]);
         }
 
-        call.Print(string.Join(Environment.NewLine, lines), JsonOf(answer.Status));
+        call.Print(lines, JsonOf(answer.Status));
         call.Failed = answer.Status.GroupsWithProblems.Any();
     }
 
@@ -97,8 +97,7 @@ internal static class GroupsCommand
 
         var regions = await Task.WhenAll(names.Select(name => RegionChoice.StatusAsync(call, name)));
         var texts = regions.Select(status => status.WaitReason is { } why ? [$"{status.Name}: {why}."] : LinesOf(status, all));
-        var paragraphs = texts.Select(lines => string.Join(Environment.NewLine, lines));
-        call.Print(string.Join(Environment.NewLine + Environment.NewLine, paragraphs), new { regions = regions.Select(JsonOf) });
+        call.Print(texts.SelectMany(lines => lines.Prepend("")).Skip(1), new { regions = regions.Select(JsonOf) });
 
         var formed = regions.Where(status => !status.IsUnformed).ToList();
         call.Failed = formed.Count == 0 || formed.Exists(status => status.WaitReason is not null || status.GroupsWithProblems.Any());
@@ -134,7 +133,7 @@ internal static class GroupsCommand
             (0, _) => $"{node} is removed from '{region}', but {elsewhere}. Remove it there too before you stop it.",
             _ => $"{node} is removed, but {left} groups still use it. Keep it running, and repeat this command to wait longer.",
         };
-        call.Print(string.Join(Environment.NewLine, [.. LinesOf(status, all), "", outcome]), JsonOf(status));
+        call.Print([.. LinesOf(status, all), "", outcome], JsonOf(status));
         call.Failed = left > 0 || elsewhere is not null;
     }
 

@@ -10,6 +10,7 @@ using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
@@ -114,7 +115,7 @@ internal sealed class LogCommand
             throw new NodeException(string.Join(' ', notes), ExitCodes.Failure);
         }
 
-        notes.ForEach(note => Console.Error.WriteLine($"akkaraft: {note}"));
+        notes.ForEach(note => TextOutput.Note($"akkaraft: {note}"));
 
         async IAsyncEnumerable<RaftLogEntry> OfEntityAsync()
         {
@@ -165,7 +166,7 @@ internal sealed class LogCommand
 
         if (from <= discarded.Value && call.Entity is null)
         {
-            Console.Error.WriteLine($"akkaraft: Entries up to {discarded} exist only in a snapshot.");
+            TextOutput.Note($"akkaraft: Entries up to {discarded} exist only in a snapshot.");
         }
 
         return new ReadLogRequest(new LogIndex(from), new LogIndex(to));
@@ -188,7 +189,7 @@ internal sealed class LogCommand
             string[] parts = [entry.Kind, entry.Name, entry.Json == "{}" ? "" : entry.Json, NoteOn(entry, status)];
             var time = call.Entity is null ? null : TimeOf(entry);
             var when = time?.ToString("u", CultureInfo.InvariantCulture) ?? $"term {entry.Term}";
-            Console.WriteLine($"{entry.Index.Value,8}  {when}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
+            TextOutput.Print($"{entry.Index.Value,8}  {when}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
         }
     }
 
@@ -211,7 +212,7 @@ internal sealed class LogCommand
         [
             entry.IsTruncated ? "(cut off; read the data directory to see all of it)" : null,
             entry.Index > status?.CommitIndex ? "(not committed)" : null,
-            ErrorAt(entry, status) is { } error ? $"(FAILED: {EventReport.OneLine(error)})" : null,
+            ErrorAt(entry, status) is { } error ? $"(FAILED: {error})" : null,
         ];
         return string.Join(' ', notes.OfType<string>());
     }

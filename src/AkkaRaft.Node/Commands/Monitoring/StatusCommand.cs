@@ -10,7 +10,9 @@ namespace AkkaRaft.Node.Commands.Monitoring;
 /// <summary>The command <c>status</c>. It asks the contacts, and then the other members that they name.</summary>
 internal static class StatusCommand
 {
-    public static Command Create() => ClientCall.Define("status", "Shows the status of each node.", [], async call =>
+    private const string Help = "Shows the status of each node; exit code 1 if none answers, or if one is down or reports an error.";
+
+    public static Command Create() => ClientCall.Define("status", Help, [], async call =>
     {
         var waited = Stopwatch.StartNew();
         NodeReport[] reports;
@@ -34,6 +36,8 @@ internal static class StatusCommand
         {
             throw reports.Failure($"No node is reachable; tried {string.Join(", ", call.Contacts)}.");
         }
+
+        call.Failed = StatusReport.HasError(reports);
     }, RegionScope.OneGroup);
 
     private static async Task<NodeReport[]> AddOtherMembersAsync(ClientCall call, NodeReport[] given)

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Journal.Files;
 
@@ -17,24 +18,12 @@ internal sealed record FileJournalSettings(string Directory, int SegmentSize)
             throw new ConfigurationException($"{Plugin}.directory is empty: the path of the journal's folder is expected.");
         }
 
-        if (SizeOf(section) is not { } size || size is < MinSegmentSize or > MaxSegmentSize)
+        var text = section.GetString("segment-size") ?? "";
+        if (HoconValues.SizeOf(text) is not { } size || size is < MinSegmentSize or > MaxSegmentSize)
         {
-            throw new ConfigurationException(
-                $"{Plugin}.segment-size is {section.GetString("segment-size", "")}: a size from 64 KiB to 1 GiB is expected.");
+            throw new ConfigurationException($"{Plugin}.segment-size is {text}: a size from 64 KiB to 1 GiB is expected.");
         }
 
         return new FileJournalSettings(Path.GetFullPath(directory), (int)size);
-    }
-
-    private static long? SizeOf(Config section)
-    {
-        try
-        {
-            return section.GetByteSize("segment-size", null);
-        }
-        catch (Exception failure) when (failure is FormatException or OverflowException)
-        {
-            return null;
-        }
     }
 }

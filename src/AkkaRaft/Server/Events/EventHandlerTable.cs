@@ -102,12 +102,12 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
         if (handler.Error is { } error)
         {
             return $"the event handler '{name}' fails at event {handler.FailedPosition}: {error.TrimEnd('.')}. It is tried again until it"
-                + $" succeeds, or until you run {server.Commands.Quote($"handler skip {name} {handler.FailedPosition}")}";
+                + $" succeeds, or until you run {server.Commands.Quote("handler skip", $"{name} {handler.FailedPosition}")}";
         }
 
         var isMissing = server.Protocol.Role == RaftRole.Leader && settings.EventHandlers.All(own => own.Name != name);
         return isMissing
-            ? $"{server.Id} has no event handler '{name}'. Deploy code with it, or run {server.Commands.Quote($"handler remove {name}")}"
+            ? $"{server.Id} has no event handler '{name}'. Deploy code with it, or run {server.Commands.Quote("handler remove", name)}"
             : null;
     }
 }

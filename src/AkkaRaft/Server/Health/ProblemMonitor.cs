@@ -247,7 +247,7 @@ internal sealed class ProblemMonitor(
             // The leader cannot reach this server, so the command needs other contacts too.
             var contacts = peers.Directory.Members().Where(member => member.Id != Id).Select(member => member.ContactPath);
             var self = new RaftMember(Id, actual).ContactPath;
-            var move = OperatorCommands.At([self, .. contacts.Take(MaxOtherContacts)]).Quote($"member update {Id} {actual}");
+            var move = OperatorCommands.At([self, .. contacts.Take(MaxOtherContacts)]).Quote("member update", $"{Id} {actual}");
             yield return new(
                 ProblemKind.AddressChanged,
                 $"the log has the address {logged} for {Id}, which now listens at {actual}. Run {move}. If"

@@ -77,7 +77,7 @@ internal sealed class AccessLog
     {
         Count(kind);
         _log.About($"{_listener} {kind}").Warning(
-            "The {Listener} port refused {Request} from {Caller}: {Why}", _listener, OneLine(request), OneLine(caller), OneLine(why));
+            "The {Listener} port refused {Request} from {Caller}: {Why}", _listener, request, caller, why);
     }
 
     /// <summary>Records a permitted request. Whether it then succeeds is for the server to say.</summary>
@@ -89,8 +89,8 @@ internal sealed class AccessLog
         RaftMetrics.AdministrativeActs.Add(1, Listener);
         if (RepeatedEntries.Of(_system).Admits(LogLevel.InfoLevel, $"{_listener} {act}", cause: null, Now, out var note))
         {
-            var request = OneLine($"{act} {FailureText.Shortened(details)}".TrimEnd());
-            _log.Info("The {Listener} port admitted {Request} from {Caller}{Note}", _listener, request, OneLine(caller), note);
+            var request = $"{act} {FailureText.Shortened(details)}".TrimEnd();
+            _log.Info("The {Listener} port admitted {Request} from {Caller}{Note}", _listener, request, caller, note);
         }
     }
 
@@ -105,9 +105,6 @@ internal sealed class AccessLog
 
     private static KeyValuePair<string, object?> ReasonOf(RefusalKind kind) =>
         new("raft.access.reason", JsonNamingPolicy.SnakeCaseLower.ConvertName($"{kind}"));
-
-    /// <summary>Removes line breaks and control characters. A caller's text must not be able to pose as another line of the log.</summary>
-    private static string OneLine(string text) => string.Concat(text.ReplaceLineEndings(" ").Where(each => !char.IsControl(each)));
 
     private bool IsNewPoll(string poll)
     {

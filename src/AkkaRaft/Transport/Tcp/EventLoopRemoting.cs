@@ -29,7 +29,7 @@ public static class EventLoopRemoting
 
     /// <summary>Whether a configuration asks for the event loop, and does not have its settings yet.</summary>
     internal static bool IsMissingIn(Config config) =>
-        SwitchReader.Of(config, Key, byDefault: false) && OperatingSystem.IsLinux() && !IsAddedTo(config);
+        new SettingsReader(config).Switch(Key, byDefault: false) && OperatingSystem.IsLinux() && !IsAddedTo(config);
 
     /// <summary>Returns the event loop's settings. Put them first: each gives way to the application's value by itself.</summary>
     internal static Config SettingsOver(Func<Config> application) => DefaultValue.Yielding(Settings, application);
@@ -48,12 +48,12 @@ public static class EventLoopRemoting
         }
 
         // The two names differ by one hyphen.
-        if (SwitchReader.Of(config, ProgramKey, byDefault: false) && OperatingSystem.IsLinux() && !IsAddedTo(config))
+        if (new SettingsReader(config).Switch(ProgramKey, byDefault: false) && OperatingSystem.IsLinux() && !IsAddedTo(config))
         {
             throw new RaftConfigurationException(ProgramKey, "on", $"only the command-line program reads it. Write {Key} instead");
         }
 
-        if (SwitchReader.Of(config, Key, byDefault: false))
+        if (new SettingsReader(config).Switch(Key, byDefault: false))
         {
             RequireOwnDispatcher(config, Key);
         }

@@ -26,7 +26,7 @@ internal static class NodeTls
             throw new RaftConfigurationException(RemotePort.TlsKey, "off", $"it must be on when {Section} is set");
         }
 
-        var validateHostName = SwitchReader.Of(config, HostNameKey, byDefault: false);
+        var validateHostName = new SettingsReader(config).Switch(HostNameKey, byDefault: false);
         var files = new TlsFiles(Required("ca"), Required("certificate"), Required("key"), validateHostName)
         {
             ClientCa = Optional("client-ca"),
@@ -43,7 +43,7 @@ internal static class NodeTls
             Optional(key) ?? throw new RaftConfigurationException($"{Section}.{key}", "missing", "the path of a PEM file is expected");
     }
 
-    public static bool IsMutual(Config config) => SwitchReader.Of(config, MutualKey, byDefault: true);
+    public static bool IsMutual(Config config) => new SettingsReader(config).Switch(MutualKey, byDefault: true);
 
     /// <summary>Loads the configured files, or returns null if there are none.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid, or a file cannot be used.</exception>
@@ -95,7 +95,7 @@ internal static class NodeTls
         }
     }
 
-    private static bool IsSet(Config config) => SettingsChecks.KeysOf(config, Section).Count > 0;
+    private static bool IsSet(Config config) => KeyChecks.KeysOf(config, Section).Count > 0;
 
     private static void CheckSettings(ActorSystem system)
     {

@@ -1,14 +1,12 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Wire.Json;
 
 /// <summary>Refuses unpaired surrogates, which System.Text.Json replaces with U+FFFD.</summary>
 internal sealed class ExactStringConverter : JsonConverter<string>
 {
-    private static readonly UTF8Encoding Throwing = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     public override string? Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetString();
 
     public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => writer.WriteStringValue(Valid(value));
@@ -20,7 +18,7 @@ internal sealed class ExactStringConverter : JsonConverter<string>
 
     private static string Valid(string text)
     {
-        _ = Throwing.GetByteCount(text);
+        _ = StoredText.StrictUtf8.GetByteCount(text);
         return text;
     }
 }
