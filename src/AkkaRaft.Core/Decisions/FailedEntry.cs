@@ -155,7 +155,7 @@ internal sealed class FailedEntry(ServerState state)
         var mayContinue = state.Commits.LastIssued <= state.Commits.ApplyLimit;
         if (IsKnownSuccess && mayContinue && Divergence is null && _lastThrownAt is { } thrownAt && state.Now - thrownAt >= _backoff)
         {
-            _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, MaxBackoff.Ticks));
+            _backoff = ExponentialBackoff.Double(_backoff, MaxBackoff);
             _lastThrownAt = null;
             state.Emit(new RetryEntry(FailedAt));
         }

@@ -130,8 +130,8 @@ internal sealed class TimerTable
             return;
         }
 
-        var lastDelay = Math.Max(timer.Period.Ticks, timer.Backoff.Ticks);
-        var backoff = lastDelay == 0 ? FirstBackoff : TimeSpan.FromTicks(Math.Min(2 * lastDelay, MaxBackoff.Ticks));
+        var lastDelay = timer.Backoff > timer.Period ? timer.Backoff : timer.Period;
+        var backoff = lastDelay == TimeSpan.Zero ? FirstBackoff : ExponentialBackoff.Double(lastDelay, MaxBackoff);
         Start(timer.Name, timer.Command, now, backoff, timer.Period, backoff);
     }
 

@@ -10,11 +10,11 @@ namespace AkkaRaft.Client;
 /// <remarks>A command or a query waits in a queue for room, and then in <see cref="Waiting"/> for a server.</remarks>
 internal sealed class PendingCalls
 {
-    private const double MinBackoffMilliseconds = 20;
-    private const double MaxBackoffMilliseconds = 500;
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often the delay before a resend doubles.</summary>
-    private const int MaxDoublings = 3;
+    /// <summary>The longest delay before a resend, as a multiple of the first.</summary>
+    private const int MaxResendFactor = 8;
 
     /// <summary>This many ids, and their answers, fit into the smallest frame.</summary>
     private const int MaxOverduePerMessage = 1024;
@@ -419,7 +419,7 @@ internal sealed class PendingCalls
         var first = call.Request is ServerRequest ? _settings.ProbeInterval : OverdueAfter;
         var doublings = call.Payload is null ? call.Attempt.Count : call.Losses;
         return (call.IsRepeatable || call.IsLate) && !call.WaitsAtServer
-            && now - (call.CheckedAt ?? call.Attempt.SentAt) >= first * (1 << Math.Min(doublings, MaxDoublings));
+            && now - (call.CheckedAt ?? call.Attempt.SentAt) >= ExponentialBackoff.Double(first, MaxResendFactor * first, doublings);
     }
 
     /// <summary>Fails a call that was never sent, because its window stayed full.</summary>
@@ -549,8 +549,7 @@ internal sealed class PendingCalls
 
     private void RetryLater(Call call)
     {
-        var doubled = 2 * call.Backoff.Delay.TotalMilliseconds;
-        var delay = TimeSpan.FromMilliseconds(Math.Clamp(doubled, MinBackoffMilliseconds, MaxBackoffMilliseconds));
+        var delay = call.Backoff.Delay == TimeSpan.Zero ? MinBackoff : ExponentialBackoff.Double(call.Backoff.Delay, MaxBackoff);
         call.Backoff = new Backoff(delay, _clock() + delay);
         _waiting.Add(call);
     }

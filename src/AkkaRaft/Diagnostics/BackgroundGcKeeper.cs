@@ -1,4 +1,5 @@
 using System.Runtime;
+using AkkaRaft.Core;
 
 namespace AkkaRaft.Diagnostics;
 
@@ -134,8 +135,7 @@ internal sealed class BackgroundGcKeeper
 
             // The number of collections would not show this: large objects cause none of generation 0.
             var isAllocating = Math.Abs(state.HeapBytes - previous.HeapBytes) > QuietBytes;
-            var slower = TimeSpan.FromTicks(Math.Min(2 * timer.Period.Ticks, IdleInterval.Ticks));
-            timer.Period = isAllocating ? BusyInterval : slower;
+            timer.Period = isAllocating ? BusyInterval : ExponentialBackoff.Double(timer.Period, IdleInterval);
             previous = state;
         }
     }

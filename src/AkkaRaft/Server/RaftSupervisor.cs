@@ -456,7 +456,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         var isRepeated = _backoff > TimeSpan.Zero && Now - _startedAt <= max;
         if (isRepeated)
         {
-            _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, max.Ticks));
+            _backoff = ExponentialBackoff.Double(_backoff, max);
             _standIn.SetDown(why);
         }
         else

@@ -1,3 +1,5 @@
+using AkkaRaft.Core;
+
 namespace AkkaRaft.Transport;
 
 /// <summary>How long a peer has been silent, and so what to do about its connection.</summary>
@@ -20,7 +22,7 @@ internal enum ContactGap
 /// <param name="maxFactor">The longest wait, as a multiple of the timeout.</param>
 internal sealed class AssociationMonitor(TimeSpan timeout, int maxFactor = 4)
 {
-    private int _factor = 1;
+    private int _reconnects;
     private int _echoes;
     private TimeSpan? _checkedAt;
     private TimeSpan _lastAsked;
@@ -31,7 +33,7 @@ internal sealed class AssociationMonitor(TimeSpan timeout, int maxFactor = 4)
     /// <summary>
     /// Whether the peer is still silent after a reconnect. Requests carry this flag to tell the peer that its replies are not arriving.
     /// </summary>
-    public bool IsUnheard => _factor > 1 && _lastAsked - _since >= timeout / 2;
+    public bool IsUnheard => _reconnects > 0 && _lastAsked - _since >= timeout / 2;
 
     public TimeSpan UnresponsiveFor => _unresponsiveSince is { } since ? _lastAsked - since : TimeSpan.Zero;
 
@@ -73,9 +75,10 @@ internal sealed class AssociationMonitor(TimeSpan timeout, int maxFactor = 4)
         _since ??= now;
 
         // Checks are sent only along with requests, which may be far apart. Allow time for the check's reply before reconnecting.
-        if (now - _since >= timeout * _factor && now - _checkedAt >= timeout / 4)
+        var wait = ExponentialBackoff.Double(timeout, maxFactor * timeout, times: _reconnects);
+        if (now - _since >= wait && now - _checkedAt >= timeout / 4)
         {
-            _factor = Math.Min(_factor * 2, maxFactor);
+            _reconnects++;
             _since = now;
             _checkedAt = null;
             return ContactGap.Long;
@@ -94,6 +97,6 @@ internal sealed class AssociationMonitor(TimeSpan timeout, int maxFactor = 4)
     {
         _since = null;
         _checkedAt = null;
-        _factor = 1;
+        _reconnects = 0;
     }
 }

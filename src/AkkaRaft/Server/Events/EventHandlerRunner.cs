@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Dispatch;
@@ -45,7 +46,7 @@ internal sealed class EventHandlerRunner(
             // The page is read again after the pause, because an operator may have skipped the event.
             var delay = _position == before ? backoff : ShortestBackoff;
             await client.System.DelayAsync(delay, stop).ConfigureAwait(false);
-            backoff = 2 * delay < LongestBackoff ? 2 * delay : LongestBackoff;
+            backoff = ExponentialBackoff.Double(delay, LongestBackoff);
         }
     }
 

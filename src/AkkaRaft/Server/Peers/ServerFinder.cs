@@ -122,7 +122,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
             }
 
             _turn++;
-            _nextReview = Now + ServerTable.Backoff(Interval, _refusals, LongestWait);
+            _nextReview = Now + ExponentialBackoff.Double(Interval, LongestWait, times: _refusals);
             _refusals++;
         }
     }

@@ -32,10 +32,6 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
     /// <summary>A node with a better claim to this server's id. It is set only if that lasts long enough to rule out a restart.</summary>
     public Address? Double { get; private set; }
 
-    /// <summary>Doubles the delay with each attempt. The limit on the shift prevents an overflow.</summary>
-    public static TimeSpan Backoff(TimeSpan first, int attempts, TimeSpan longest) =>
-        TimeSpan.FromTicks(Math.Min(first.Ticks << Math.Min(attempts, 10), longest.Ticks));
-
     public FoundServers Found(TimeSpan now) => new(_servers
         .ToImmutableSortedDictionary(pair => pair.Key, pair => new FoundServer(pair.Value.Address, IsPresent(pair.Key, now)))
         .Add(self.Id, new FoundServer(self.Address, IsPresent: true)));
@@ -80,7 +76,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         var due = _nodes.Where(pair => pair.Value.AskAt <= now).ToList();
         foreach (var (_, node) in due)
         {
-            node.AskAt = now + Backoff(interval, node.Asked, LongestWait);
+            node.AskAt = now + ExponentialBackoff.Double(interval, LongestWait, times: node.Asked);
             node.Asked++;
             node.SilentSince ??= now;
         }
