@@ -1,6 +1,7 @@
 # Build from the repository root. User 1654 must be able to read /etc/akkaraft; see docs/guide/program.md for node.conf.
 #   docker build -f deploy/Dockerfile -t akkaraft .
-#   docker run -d --network host --stop-timeout 30 --restart on-failure -v /etc/akkaraft:/etc/akkaraft:ro -v raft:/var/lib/akkaraft akkaraft
+#   docker run -d --network host --stop-timeout 30 --restart unless-stopped \
+#     -v /etc/akkaraft:/etc/akkaraft:ro -v raft:/var/lib/akkaraft akkaraft
 # When all nodes of a new cluster run, form it once with `akkaraft form`.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source

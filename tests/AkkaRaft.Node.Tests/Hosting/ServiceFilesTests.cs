@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Hosting;
@@ -21,6 +22,22 @@ public sealed partial class ServiceFilesTests
             Assert.Equal(["node", "--config", "/etc/akkaraft/node.conf"], arguments);
         });
     }
+
+    [Fact]
+    public void The_unit_keeps_restarting_a_node_unless_its_configuration_is_invalid()
+    {
+        var sections = Read("deploy/akkaraft.service").ReplaceLineEndings("\n").Split("[Service]");
+
+        // systemd ignores this key in the section [Service].
+        Assert.Contains("\nStartLimitIntervalSec=0\n", sections[0]);
+        Assert.Contains($"\nRestartPreventExitStatus={ExitCodes.WrongUse}\n", sections[1]);
+    }
+
+    [Theory]
+    [InlineData("deploy/Dockerfile", "--restart unless-stopped")]
+    [InlineData("deploy/compose.yaml", "restart: unless-stopped")]
+    [InlineData("deploy/own-host/compose.yaml", "restart: unless-stopped")]
+    public void A_container_starts_again_after_a_reboot(string file, string policy) => Assert.Contains(policy, Read(file));
 
     [Fact]
     public void The_node_file_in_the_guide_is_complete()
