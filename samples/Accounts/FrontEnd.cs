@@ -1,5 +1,7 @@
 using Akka.Hosting;
 using Akka.Remote.Hosting;
+using AkkaRaft;
+using AkkaRaft.Core;
 using AkkaRaft.Dashboard;
 using AkkaRaft.Hosting;
 using AkkaRaft.Sharding;
@@ -8,6 +10,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Accounts;
 
@@ -26,12 +29,15 @@ internal static class FrontEnd
             .AddHocon("akka-raft.client.timeout = 30s", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", port: 0)
             .WithRaftRegionProxy<Account>(Bank.Region, Bank.Extractor, proxy => Array.ForEach(bank.Seeds, proxy.ContactPoints.Add)));
-        builder.Services.AddRaftRegion();
+        builder.Services.AddRaftRegion().AddProblemDetails();
 
         var app = builder.Build();
+
+        // Otherwise the development environment shows an unexpected exception to the caller.
+        app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = StatusOf });
         app.Use(RaftErrors.AnswerAsync);
         app.MapRaftDashboard();
-        var api = app.MapGroup("/accounts").AddEndpointFilter(RefuseInvalidNamesAsync);
+        var api = app.MapGroup("/accounts").AddEndpointFilter(ExplainRefusalAsync);
         api.MapGet("/", async (RaftRegion accounts, CancellationToken token) => (await accounts.ListAsync(cancellationToken: token)).Ids);
         api.MapGet("/{name}", (RaftRegion accounts, string name, CancellationToken token) =>
             accounts.QueryAsync(name, new Balance(), token));
@@ -59,15 +65,20 @@ internal static class FrontEnd
         await app.WaitForShutdownAsync();
     }
 
-    private static async ValueTask<object?> RefuseInvalidNamesAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    /// <summary>The region throws an <see cref="ArgumentException"/> for a name that cannot be an entity's id.</summary>
+    private static int StatusOf(Exception failure) =>
+        failure is ArgumentException or BadHttpRequestException ? Status400BadRequest : Status500InternalServerError;
+
+    private static async ValueTask<object?> ExplainRefusalAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         try
         {
             return await next(context);
         }
-        catch (ArgumentException wrong)
+        catch (ProposalRejectedException refusal) when (refusal.Reason == RejectionReason.InvalidCommand)
         {
-            return Results.Problem(wrong.Message, statusCode: StatusCodes.Status400BadRequest);
+            // This is the reason that Account.Accepts gave. If yours can throw, do not show it: it then has the exception's text.
+            return Results.Problem(refusal.Detail, statusCode: Status400BadRequest);
         }
     }
 }

@@ -30,7 +30,9 @@ public sealed class WebCounterSampleTests : IDisposable
         var (status, text) = await AddAsync(1);
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, status);
-        Assert.Contains("had no effect: System.OverflowException", text);
+        Assert.Contains("had no effect", text);
+        Assert.DoesNotContain("Overflow", text);
+        await host.PrintsAsync("had no effect: System.OverflowException");
         Assert.Equal($"{long.MaxValue}", await _http.GetStringAsync($"{Url}/counter"));
     }
 
@@ -42,7 +44,9 @@ public sealed class WebCounterSampleTests : IDisposable
         var (status, text) = await AddAsync(1);
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-        Assert.Contains("The proposal was rejected", text);
+        Assert.Contains("Nothing has changed", text);
+        Assert.DoesNotContain("127.0.0.1", text);
+        await host.PrintsAsync("The proposal was rejected");
     }
 
     private async Task<RunningProgram> StartAsync(string members)

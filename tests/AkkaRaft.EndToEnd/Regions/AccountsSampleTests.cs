@@ -44,6 +44,9 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
         Assert.DoesNotMatch("akkaraft-client|Disassociated|AssociationError", bank.Output);
         Assert.Contains(third, await _http.GetStringAsync($"http://127.0.0.1:{_port - 1}/raft"));
         Assert.Contains("the amount must be positive", await PostAsync("ann/deposit?amount=0"));
+        Assert.All(
+            [await PostAsync("ann/deposit?amount=much"), await PostAsync($"{new string('a', 1025)}/deposit?amount=1")],
+            refusal => Assert.Matches("^(?!.*Exception).*\"status\":400", refusal));
 
         using var killed = ProcessOf(bank, node: 3);
         killed.Kill();

@@ -1,6 +1,8 @@
 using AkkaRaft;
 using AkkaRaft.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 /// <summary>Middleware that answers a failed command or query with a status that says whether to send it again.</summary>
@@ -20,9 +22,26 @@ internal static class RaftErrors
                 http.Response.Headers.RetryAfter = "1";
             }
 
-            await Results.Problem(failure.Message, statusCode: StatusOf(failure)).ExecuteAsync(http);
+            // The message names the members, and may quote an exception from your code. So only the log gets it.
+            // Under overload, a line for each request would add to the load.
+            var level = IsOverload(failure) ? LogLevel.Debug : LogLevel.Warning;
+            var log = http.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(nameof(RaftErrors));
+            log.Log(level, "Request {RequestId} failed: {Failure}", http.TraceIdentifier, failure.Message);
+
+            var status = StatusOf(failure);
+            var requestId = new Dictionary<string, object?> { ["requestId"] = http.TraceIdentifier };
+            await Results.Problem(AdviceFor(status), statusCode: status, extensions: requestId).ExecuteAsync(http);
         }
     }
+
+    private static string AdviceFor(int status) => status switch
+    {
+        Status400BadRequest => "The request is invalid or too large. Nothing has changed.",
+        Status422UnprocessableEntity => "The command failed, and had no effect.",
+        Status503ServiceUnavailable => "Nothing has changed. Try again later.",
+        Status504GatewayTimeout => "The command may still be applied. Repeat it only if applying it twice is harmless.",
+        _ => "The request failed, and repeating it does not help. The server's log says why.",
+    };
 
     private static int StatusOf(RaftRequestException failure) => failure switch
     {
