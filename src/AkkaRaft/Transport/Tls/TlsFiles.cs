@@ -4,7 +4,7 @@ namespace AkkaRaft.Transport;
 
 /// <summary>The files for TLS. A CA file holds several certificates while the CA is being replaced.</summary>
 /// <param name="Ca">The CAs of members and operators. Null for a listener that has only clients.</param>
-/// <param name="Certificate">This process's certificate and its intermediates. It is a PFX file if there is no key file.</param>
+/// <param name="Certificate">This process's certificate and its intermediates. Without a key file, it has the key too.</param>
 /// <param name="Key">The certificate's key.</param>
 /// <param name="ValidateHostName">Whether the certificate of a node that this process dials must match the host in its address.</param>
 internal sealed record TlsFiles(TlsFile? Ca, TlsFile? Certificate, TlsFile? Key, bool ValidateHostName)

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.RegularExpressions;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Transport;
@@ -11,10 +12,13 @@ namespace AkkaRaft.Transport;
 /// The contents of the <see cref="TlsFiles"/> at one moment. Each method parses one part, and throws a <see cref="TlsFileException"/> if
 /// that part cannot be used.
 /// </summary>
-internal sealed class TlsReader(TlsFiles files)
+internal sealed partial class TlsReader(TlsFiles files)
 {
     /// <summary>Enough for the CRL of a large CA. A bundle of all public CAs has a quarter of a megabyte.</summary>
     public const int MaxFileBytes = 16 << 20;
+
+    private const string RsaOid = "1.2.840.113549.1.1.1";
+    private const string EcdsaOid = "1.2.840.10045.2.1";
 
     private readonly Dictionary<TlsFile, Content> _contents = files.All.Distinct().ToDictionary(file => file, Read);
 
@@ -40,7 +44,7 @@ internal sealed class TlsReader(TlsFiles files)
         List<RevocationList> lists;
         try
         {
-            lists = [.. Blocks(file, "X509 CRL", expected).Select(RevocationList.Parse)];
+            lists = [.. Blocks(file, expected)["X509 CRL"].Select(RevocationList.Parse)];
         }
         catch (Exception failure) when (failure is AsnContentException or CryptographicException)
         {
@@ -62,7 +66,9 @@ internal sealed class TlsReader(TlsFiles files)
             return null;
         }
 
-        var chain = files.Key is { } key ? WithKey(file, key) : Pfx(file);
+        // A PEM file without a key file must have the key too.
+        var isPfx = files.Key is null && _contents[file].Bytes is var bytes && (bytes is [] || IsBinary(bytes));
+        var chain = isPfx ? Pfx(file) : WithKey(file, files.Key ?? file);
 
         // With a trust of our own, .NET does not load the machine's store.
         X509Certificate2Collection others = [.. chain.Skip(1), .. authorities];
@@ -81,6 +87,18 @@ internal sealed class TlsReader(TlsFiles files)
             return new Content([], isMissing ? "the file does not exist" : $"the file cannot be read ({cause.Message})");
         }
     }
+
+    /// <summary>Whether a file begins like DER or PFX, with a long ASN.1 sequence.</summary>
+    private static bool IsBinary(byte[] bytes) => bytes is [0x30, >= 0x80 and <= 0x84, ..];
+
+    /// <summary>Whether a certificate is a CA's. An old root does not say so itself.</summary>
+    private static bool IsAuthority(X509Certificate2 certificate, List<X509Certificate2> chain) =>
+        certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority)
+        || chain.Exists(other => other.Issuer == certificate.Subject && other.Subject != certificate.Subject);
+
+    /// <summary>The start of a line that begins or ends a PEM block. OpenSSL also prints lines that have only dashes.</summary>
+    [GeneratedRegex("-----[BE]")]
+    private static partial Regex Boundary();
 
     private static void RequireValidToday(TlsFile file, X509Certificate2 certificate)
     {
@@ -108,35 +126,49 @@ internal sealed class TlsReader(TlsFiles files)
     private byte[] BytesOf(TlsFile file, string expected) =>
         _contents[file].Problem is { } problem ? throw new TlsFileException(file, problem, expected) : _contents[file].Bytes;
 
-    private string TextOf(TlsFile file, string expected) => InputFile.TextOf(BytesOf(file, expected));
-
-    /// <summary>Returns the PEM blocks with a label. .NET skips a broken block, so half a file would pass for a shorter list.</summary>
-    private List<byte[]> Blocks(TlsFile file, string label, string expected)
+    /// <summary>Returns the PEM blocks by label. .NET skips a broken block, so half a file would pass for a shorter list.</summary>
+    private ILookup<string, byte[]> Blocks(TlsFile file, string expected)
     {
-        var text = TextOf(file, expected).AsSpan();
-        List<byte[]> blocks = [];
+        var bytes = BytesOf(file, expected);
+        if (IsBinary(bytes))
+        {
+            throw new TlsFileException(file, "the file is in a binary format, such as DER or PFX", expected);
+        }
+
+        // Where files were joined, a line break may be missing, or a byte order mark may remain.
+        var text = InputFile.TextOf(bytes).Replace('\uFEFF', '\n').Replace("-----BEGIN", "\n-----BEGIN").AsSpan();
+        if (text.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal))
+        {
+            const string remedy = "the key in PKCS #8 format, which `openssl pkey -in OLD -out NEW` writes without a password";
+            throw new TlsFileException(file, "the key is encrypted in OpenSSL's traditional format", remedy);
+        }
+
+        List<(string Label, byte[] Data)> blocks = [];
         var skipped = new StringBuilder();
         while (PemEncoding.TryFind(text, out var block))
         {
-            if (text[block.Label].SequenceEqual(label))
-            {
-                blocks.Add(Convert.FromBase64String(text[block.Base64Data].ToString()));
-            }
-
+            blocks.Add((text[block.Label].ToString(), Convert.FromBase64String(text[block.Base64Data].ToString())));
             skipped.Append(text[..block.Location.Start]);
             text = text[block.Location.End..];
         }
 
-        var isBroken = skipped.Append(text).ToString().Split('\n').Any(line => line.StartsWith('-'));
-        return isBroken ? throw new TlsFileException(file, "the file is incomplete or damaged", expected) : blocks;
+        return Boundary().IsMatch(skipped.Append(text).ToString())
+            ? throw new TlsFileException(file, "the file is incomplete or damaged", expected)
+            : blocks.ToLookup(block => block.Label, block => block.Data);
     }
 
     private List<X509Certificate2> Certificates(TlsFile file, string expected)
     {
+        var blocks = Blocks(file, expected);
+        if (!blocks.Contains("CERTIFICATE"))
+        {
+            var instead = blocks.Count > 0 ? $", only a block of the type {blocks.First().Key}" : "";
+            throw new TlsFileException(file, $"the file contains no certificate{instead}", expected);
+        }
+
         try
         {
-            var certificates = Blocks(file, "CERTIFICATE", expected).ConvertAll(X509CertificateLoader.LoadCertificate);
-            return certificates.Count > 0 ? certificates : throw new TlsFileException(file, "the file contains no certificate", expected);
+            return [.. blocks["CERTIFICATE"].Select(X509CertificateLoader.LoadCertificate)];
         }
         catch (CryptographicException failure)
         {
@@ -147,12 +179,22 @@ internal sealed class TlsReader(TlsFiles files)
     private List<X509Certificate2> WithKey(TlsFile file, TlsFile keyFile)
     {
         const string expectedKey = "a PEM file with the certificate's unencrypted key";
-        var chain = Certificates(file, "a PEM file with a certificate");
+        var certificates = Certificates(file, "a PEM file with a certificate");
+
+        // Some tools write a chain from the root down.
+        List<X509Certificate2> chain = [.. certificates.OrderBy(each => IsAuthority(each, certificates))];
         using var bare = chain[0];
         RequireValidToday(file, bare);
-        var key = TextOf(keyFile, expectedKey);
+        if (bare.PublicKey.Oid is { Value: not (RsaOid or EcdsaOid) } algorithm)
+        {
+            var problem = $"its key is of the type {algorithm.FriendlyName ?? algorithm.Value}, and only RSA and ECDSA are supported";
+            throw new TlsFileException(file, problem, "a certificate with an RSA or ECDSA key");
+        }
+
+        var blocks = Blocks(keyFile, expectedKey);
+        var key = string.Join('\n', blocks.SelectMany(group => group.Select(data => PemEncoding.WriteString(group.Key, data))));
         var password = files.Password?.Reveal();
-        var isEncrypted = key.Contains("ENCRYPTED", StringComparison.Ordinal);
+        var isEncrypted = blocks.Contains("ENCRYPTED PRIVATE KEY");
         if (isEncrypted && password is null)
         {
             throw new TlsFileException(keyFile, "the key is encrypted", expectedKey);
@@ -182,7 +224,7 @@ internal sealed class TlsReader(TlsFiles files)
 
     private List<X509Certificate2> Pfx(TlsFile file)
     {
-        const string expected = "a PFX file with the certificate and its key, or a PEM file together with a key file";
+        const string expected = "a PFX or PEM file with the certificate and its key, or a PEM file together with a key file";
         var password = files.Password?.Reveal();
         List<X509Certificate2> chain;
         try
