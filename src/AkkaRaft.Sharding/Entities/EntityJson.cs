@@ -1,6 +1,7 @@
 using System.Text.Json;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
+using AkkaRaft.Wire.Json;
 using AkkaRaft.Wire.RoundTrips;
 
 namespace AkkaRaft.Sharding.Entities;
@@ -31,7 +32,16 @@ internal sealed record EntityJson(byte[] Bytes, Fingerprint Fingerprint)
     /// <exception cref="UnrestorableStateException">The state would differ from the one that was written.</exception>
     public object? Read(Type type)
     {
-        var state = JsonSerializer.Deserialize(Bytes, type, RaftJson.Rows);
+        object? state;
+        try
+        {
+            state = JsonSerializer.Deserialize(Bytes, type, RaftJson.Rows);
+        }
+        catch (Exception cause) when (RedactedFailure.Of(cause, type) is { } redacted)
+        {
+            throw redacted;
+        }
+
         var change = Fingerprint.IsProven ? null : Fingerprint.ChangeTo(Fingerprint.Of(state, Slot.ForJson(type, ValueUse.Row)));
         return change is null ? state : throw new UnrestorableStateException(change);
     }

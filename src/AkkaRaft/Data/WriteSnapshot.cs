@@ -3,6 +3,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Tables;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Data;
 
@@ -58,10 +59,11 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
         catch (Exception cause) when (UnrestorableStateException.IsFaultOfState(cause))
         {
             // The user's constructors, converters and Restore can throw anything.
+            var shown = RedactedFailure.Of(cause) ?? cause;
             throw new UnrestorableStateException(
-                $"The state cannot be read back ({cause.GetType().Name}: {FailureText.Of(cause)})."
+                $"The state cannot be read back ({shown.GetType().Name}: {FailureText.Of(shown)})."
                 + " Deploy code that can read it, or change the state with a command.",
-                cause);
+                shown);
         }
     }
 }

@@ -19,9 +19,9 @@ internal static class StateJson
         return target;
     });
 
-    public static object? Read(byte[] json, Type type) => DeepStack.Run(() => JsonSerializer.Deserialize(json, type, RaftJson.States));
+    public static object? Read(byte[] json, Type type) => Redacted(type, () => JsonSerializer.Deserialize(json, type, RaftJson.States));
 
-    public static object? Read(Stream source, Type type) => DeepStack.Run(() => JsonSerializer.Deserialize(source, type, RaftJson.States));
+    public static object? Read(Stream source, Type type) => Redacted(type, () => JsonSerializer.Deserialize(source, type, RaftJson.States));
 
     /// <exception cref="UnrestorableStateException">The state contains itself, or the user's code has thrown.</exception>
     public static Fingerprint FingerprintOf(object? state, Type type)
@@ -55,6 +55,18 @@ internal static class StateJson
         RequireSame(original, () => copy, type);
         return copy;
     });
+
+    private static object? Redacted(Type type, Func<object?> read)
+    {
+        try
+        {
+            return DeepStack.Run(read);
+        }
+        catch (Exception cause) when (RedactedFailure.Of(cause, type) is { } redacted)
+        {
+            throw redacted;
+        }
+    }
 
     private static T Guarded<T>(Type type, Func<T> work)
     {

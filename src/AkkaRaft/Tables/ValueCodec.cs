@@ -58,8 +58,9 @@ internal sealed class ValueCodec
         catch (Exception cause)
         {
             // The user's constructors and converters can throw anything.
+            var shown = RedactedFailure.Of(cause, _type) ?? cause;
             throw new SerializationException(
-                $"A row of the table '{_table}' cannot be read as {JsonShape.NameOf(_type)}: {FailureText.MessageOf(cause)}", cause);
+                $"A row of the table '{_table}' cannot be read as {JsonShape.NameOf(_type)}: {FailureText.MessageOf(shown)}", shown);
         }
     }
 
@@ -91,7 +92,8 @@ internal sealed class ValueCodec
         }
         catch (Exception cause)
         {
-            throw Refusal(FailureText.MessageOf(cause), cause);
+            var shown = RedactedFailure.Of(cause, _type) ?? cause;
+            throw Refusal(FailureText.MessageOf(shown), shown);
         }
 
         return change is null ? json : throw Refusal(change);

@@ -166,7 +166,8 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
         catch (Exception cause)
         {
-            throw new SerializationException($"{JsonShape.NameOf(type)} cannot be read: {FailureText.MessageOf(cause)}", cause);
+            var shown = RedactedFailure.Of(cause, type) ?? cause;
+            throw new SerializationException($"{JsonShape.NameOf(type)} cannot be read: {FailureText.MessageOf(shown)}", shown);
         }
     }
 
@@ -226,7 +227,8 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         catch (Exception cause) when (cause is not SerializationException)
         {
             // The user's getters and enumerators can throw anything.
-            throw new SerializationException($"{slot.TypeName} cannot be compared with its copy: {FailureText.MessageOf(cause)}", cause);
+            var shown = RedactedFailure.Of(cause) ?? cause;
+            throw new SerializationException($"{slot.TypeName} cannot be compared with its copy: {FailureText.MessageOf(shown)}", shown);
         }
     }
 

@@ -17,6 +17,6 @@ internal static class JsonFailure
         // For this case, System.Text.Json advises an option that our users cannot set.
         return steps.Length > MaxSteps && cause.Message.Contains(nameof(JsonSerializerOptions.ReferenceHandler), StringComparison.Ordinal)
             ? $"{path}… is nested too deeply, or contains itself. Use a list, or refer to objects by id."
-            : $"{path} cannot be written: {FailureText.MessageOf(cause)}";
+            : $"{path} cannot be written: {FailureText.MessageOf(RedactedFailure.Of(cause) ?? cause)}";
     }
 }
