@@ -41,6 +41,12 @@ public class SourceTests
             .Where(path => path != "src/AkkaRaft/FileSystem/FreeSpace.cs")
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bDriveInfo\b")));
 
+    /// <summary>Such a file gets the default permissions, so all users could read a backup.</summary>
+    [Fact]
+    public void No_sample_or_page_creates_a_stream_that_all_users_can_read() => Findings.AssertNone(
+        Repository.Sources("src").Concat(Repository.Sources("samples")).Concat(Repository.Files("docs/guide", "*.md"))
+            .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bFile\.(Create|OpenWrite)\(")));
+
     [Fact]
     public void Only_the_launcher_starts_processes() => Findings.AssertNone(
         Repository.Sources("tests")

@@ -82,6 +82,7 @@ public sealed class RegionCommandTests
         var output = (await shops.AskAsync("backup", file, "--region", "orders")).AssertSucceeded();
 
         Assert.Contains("the 3 groups of 'orders'", output);
+        Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
         Assert.Empty(Directory.GetFiles(shops.DirectoryOf(1), "backup-*", SearchOption.AllDirectories));
         (await CommandLineRun.RunAsync("restore", file, "--config", Path.Combine(Checkout.Root, "hocon", "node1.conf")))
             .AssertRefused(ExitCodes.WrongUse, "RaftRegionOptions.RestoreFrom");
