@@ -60,20 +60,24 @@ internal static class HealthService
     {
         var status = await member.StatusAsync();
         var store = member.Local.Status();
-        var gauges = new Dictionary<string, long>
-        {
-            ["etcd_server_has_leader"] = status.Leader is null ? 0 : 1,
-            ["etcd_server_is_leader"] = status.Leader == status.Server ? 1 : 0,
-            ["etcd_server_proposals_committed_total"] = status.CommitIndex.Value,
-            ["etcd_server_proposals_applied_total"] = status.LastApplied.Value,
-            ["etcd_server_quota_backend_bytes"] = store.QuotaBytes,
-            ["etcd_mvcc_db_total_size_in_bytes"] = store.SizeBytes,
-            ["etcd_debugging_mvcc_keys_total"] = store.KeyCount,
-            ["etcd_debugging_mvcc_current_revision"] = store.Revision,
-            ["etcd_debugging_mvcc_compact_revision"] = store.CompactedRevision,
-            ["process_resident_memory_bytes"] = Environment.WorkingSet,
-        };
-        return string.Concat(gauges.Select(gauge => $"# TYPE {gauge.Key} gauge\n{gauge.Key} {gauge.Value}\n"));
+        return string.Concat(
+            Gauge("etcd_server_has_leader", status.Leader is null ? 0 : 1, "1 if this member knows a leader."),
+            Gauge("etcd_server_is_leader", status.Leader == status.Server ? 1 : 0, "1 if this member is the leader."),
+            Gauge("etcd_server_proposals_committed_total", status.CommitIndex.Value, "The index of the last committed entry."),
+            Gauge("etcd_server_proposals_applied_total", status.LastApplied.Value, "The index of the last applied entry."),
+            Gauge("etcd_server_quota_backend_bytes", store.QuotaBytes, "The store's quota."),
+            Gauge("etcd_mvcc_db_total_size_in_bytes", store.SizeBytes, "The store's size."),
+            Gauge("etcd_debugging_mvcc_keys_total", store.KeyCount, "The number of keys."),
+            Gauge("etcd_debugging_mvcc_current_revision", store.Revision, "The store's revision."),
+            Gauge("etcd_debugging_mvcc_compact_revision", store.CompactedRevision, "The revision of the last compaction."),
+            Gauge("process_resident_memory_bytes", Environment.WorkingSet, "The physical memory that this process uses."));
+    }
+
+    private static string Gauge(string name, long value, string help)
+    {
+        // The names are etcd's, but Prometheus reserves the suffix _total for counters.
+        var type = name.EndsWith("_total", StringComparison.Ordinal) ? "untyped" : "gauge";
+        return $"# HELP {name} {help}\n# TYPE {name} {type}\n{name} {value}\n";
     }
 
     private static ServingStatus StatusOf(LocalMember member) =>

@@ -68,7 +68,9 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
             if (isCompressed)
             {
                 // gRPC would inflate it before any limit of ours applies. A few kilobytes could then take megabytes, even without a login.
-                throw new RpcException(new(StatusCode.Unimplemented, "grpc: compressed requests are not supported. Turn compression off"));
+                throw new RpcException(
+                    new(StatusCode.Unimplemented, "grpc: compressed requests are not supported. Turn compression off"),
+                    new Metadata { { "grpc-accept-encoding", "identity" } });
             }
 
             var max = server.Options.MaxMessageBytes;

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Collections;
+using System.Globalization;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -52,7 +53,7 @@ internal static class JsonRequests
     }
 
     /// <summary>Replaces Protobuf's JSON parser, which rounds large lease ids and reads a misspelled enum name as 0.</summary>
-    private static IMessage ReadMessage(JsonElement json, MessageDescriptor type)
+    internal static IMessage ReadMessage(JsonElement json, MessageDescriptor type)
     {
         var message = type.Parser.ParseFrom([]);
         foreach (var property in json.EnumerateObject().Where(property => property.Value.ValueKind != JsonValueKind.Null))
@@ -88,13 +89,18 @@ internal static class JsonRequests
         (FieldType.String, JsonValueKind.String) => json.GetString()!,
         (FieldType.Bytes, JsonValueKind.String) when BytesOf(json) is { } bytes => UnsafeByteOperations.UnsafeWrap(bytes),
         (FieldType.Bool, JsonValueKind.True or JsonValueKind.False) => json.GetBoolean(),
-        (FieldType.Int64, _) when long.TryParse(json.ToString(), out var number) => number,
-        (FieldType.UInt64, _) when ulong.TryParse(json.ToString(), out var number) => number,
-        (FieldType.Enum, JsonValueKind.Number) => Enum.ToObject(field.EnumType.ClrType, json.GetInt32()),
+        (FieldType.Int64, _) when IntegerOf<long>(json) is { } number => number,
+        (FieldType.UInt64, _) when IntegerOf<ulong>(json) is { } number => number,
+        (FieldType.Enum, JsonValueKind.Number) when IntegerOf<int>(json) is { } number => Enum.ToObject(field.EnumType.ClrType, number),
         (FieldType.Enum, JsonValueKind.String) when field.EnumType.FindValueByName(json.GetString()) is { } known =>
             Enum.ToObject(field.EnumType.ClrType, known.Number),
         _ => throw new FormatException($"{field.Name} must be {ExpectationOf(field)}"),
     };
+
+    /// <summary>Reads a whole number exactly, or returns null. Languages without integers write 30 as <c>30.0</c> or <c>3e1</c>.</summary>
+    private static T? IntegerOf<T>(JsonElement json)
+        where T : struct, IBinaryInteger<T> =>
+        T.TryParse(json.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     /// <summary>Decodes Base64, or returns null. Like etcd, this also accepts the alphabet for URLs, and missing padding.</summary>
     private static byte[]? BytesOf(JsonElement json)

@@ -47,6 +47,26 @@ public sealed class LimitTests(LimitedNode node) : IDisposable
         await _etcd.Kv.PutAsync(put);
     }
 
+    [Theory]
+    [InlineData("KV/Range")]
+    [InlineData("Watch/Watch")]
+    public async Task The_refusal_of_a_compressed_request_names_the_accepted_encoding(string method)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/etcdserverpb.{method}")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Headers = { { "grpc-encoding", "gzip" } },
+            Content = new ByteArrayContent([1, 0, 0, 0, 0]) { Headers = { ContentType = new("application/grpc") } },
+        };
+
+        using var response = await _http.SendAsync(request);
+
+        var headers = response.Headers.Concat(response.TrailingHeaders).ToDictionary(header => header.Key, header => header.Value.Single());
+        Assert.Equal($"{StatusCode.Unimplemented:D}", headers["grpc-status"]);
+        Assert.Equal("identity", headers["grpc-accept-encoding"]);
+    }
+
     [Fact]
     public async Task A_json_stream_limits_each_request_but_not_their_sum()
     {
