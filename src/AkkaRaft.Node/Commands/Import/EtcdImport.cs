@@ -133,7 +133,9 @@ internal sealed class EtcdImport(EtcdSource source, KeyValueClient target, WorkP
     private async Task<ImportedLease> ReadLeaseAsync(long id)
     {
         var lease = await source.LeaseAsync(id);
-        var remaining = lease.TTL < 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(lease.TTL) + LeaseMargin;
+
+        // A leader that has just stepped down reports centuries, because only a leader lets leases expire.
+        var remaining = lease.TTL < 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(Math.Min(lease.TTL, lease.GrantedTTL)) + LeaseMargin;
         return new ImportedLease
         {
             Id = id,

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Net.Security;
+using AkkaRaft.Core;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
@@ -9,22 +11,25 @@ using Grpc.Net.Client;
 
 namespace AkkaRaft.Node.Commands.Import;
 
-/// <summary>A client of the etcd that is imported. It only reads, so it can repeat any call on the next endpoint.</summary>
-internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenticationOptions tls, TimeSpan timeout) : IDisposable
+/// <summary>A client of the etcd that is imported. It only reads, so it can repeat any call, also on the next endpoint.</summary>
+internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenticationOptions tls, Credentials? user, TimeSpan timeout)
+    : IDisposable
 {
     /// <summary>A larger response is refused by its length, before it is read.</summary>
     private const int MaxResponseBytes = 16 << 20;
 
-    private readonly GrpcChannel[] _channels = [.. endpoints.Select(endpoint => ChannelTo(endpoint, tls))];
-    private Metadata _headers = [];
-    private volatile int _current;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    public async Task LogInAsync(Credentials user)
-    {
-        var request = new AuthenticateRequest { Name = user.Name, Password = user.Password.Reveal() };
-        var response = await CallAsync<AuthenticateRequest, AuthenticateResponse>("Auth", "Authenticate", request);
-        _headers = new Metadata { { "token", response.Token } };
-    }
+    private readonly GrpcChannel[] _channels = [.. endpoints.Select(endpoint => ChannelTo(endpoint, tls))];
+
+    /// <summary>Concurrent calls share one login, because each costs etcd a hash of the password.</summary>
+    private readonly SemaphoreSlim _loggingIn = new(1);
+
+    /// <summary>Null while a login is needed.</summary>
+    private Metadata? _headers;
+    private volatile int _current;
+    private volatile bool _hasAnswered;
 
     public Task<RangeResponse> RangeAsync(RangeRequest range) => CallAsync<RangeRequest, RangeResponse>("KV", "Range", range);
 
@@ -72,7 +77,11 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
         return roles;
     }
 
-    public void Dispose() => Array.ForEach(_channels, channel => channel.Dispose());
+    public void Dispose()
+    {
+        Array.ForEach(_channels, channel => channel.Dispose());
+        _loggingIn.Dispose();
+    }
 
     private static GrpcChannel ChannelTo(Uri endpoint, SslClientAuthenticationOptions tls) => GrpcChannel.ForAddress(
         endpoint,
@@ -101,33 +110,55 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
     private static string AdviceFor(RpcException failure) => failure.StatusCode switch
     {
         StatusCode.OutOfRange => " Stop the clients of etcd, so that nobody compacts during the import.",
-        StatusCode.PermissionDenied or StatusCode.InvalidArgument =>
-            $" Pass {ImportCommand.UserOption} with a user that has the role root.",
+        StatusCode.PermissionDenied or StatusCode.InvalidArgument or StatusCode.Unauthenticated =>
+            $" Pass {SourceOptions.UserOption} with a user that has the role root.",
+        _ when IsTransient(failure) && failure.Status.DebugException is null =>
+            " Check the URL, and that etcd has a leader. If etcd is slow, raise --timeout.",
         StatusCode.Unavailable or StatusCode.Internal =>
-            $" Check the URL, and for https {ImportCommand.CaOption} and the client certificate.",
+            $" Check the URL, and for https {SourceOptions.CaOption} and the client certificate.",
         _ => "",
     };
 
+    /// <summary>Whether the member is gone or is stopping, or etcd is electing a leader.</summary>
+    private static bool IsTransient(RpcException failure) => failure.Status
+        is { StatusCode: StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled }
+        or { StatusCode: StatusCode.Unknown, Detail: "context deadline exceeded" or "context canceled" };
+
+    /// <summary>Whether the token has expired, is unknown to this member, or is older than a change of users or roles.</summary>
+    private static bool IsTokenOld(RpcException failure) =>
+        failure.StatusCode == StatusCode.Unauthenticated || failure.Status.Detail.EndsWith("is old", StringComparison.Ordinal);
+
+    /// <summary>Tries each endpoint, and goes on until the calls have failed for as long as the timeout.</summary>
     private async Task<TResponse> CallAsync<TRequest, TResponse>(string service, string name, TRequest request)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        var method = new Method<TRequest, TResponse>(
-            MethodType.Unary, $"etcdserverpb.{service}", name, MarshallerOf<TRequest>(), MarshallerOf<TResponse>());
         var first = _current;
-        for (var attempt = 1; ; attempt++)
+        var failing = new Stopwatch();
+        for (var attempt = 0; ; attempt++)
         {
-            var place = (first + attempt - 1) % _channels.Length;
+            var place = (first + attempt) % _channels.Length;
+            Metadata? headers = null;
             try
             {
-                var options = new CallOptions(_headers, DateTime.UtcNow + timeout);
-                var response = await _channels[place].CreateCallInvoker().AsyncUnaryCall(method, host: null, options, request);
+                headers = await HeadersAsync(place);
+                var response = await SendAsync<TRequest, TResponse>(place, service, name, request, headers);
                 _current = place;
                 return response;
             }
             catch (RpcException failure)
             {
-                if (attempt == _channels.Length || failure.StatusCode is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded))
+                failing.Start();
+                var needsLogin = user is not null && IsTokenOld(failure);
+                if (needsLogin)
+                {
+                    Interlocked.CompareExchange(ref _headers, null, headers);
+                }
+
+                // If nothing has ever come from etcd, the URL or TLS is wrong, and waiting does not help.
+                var isReachable = _hasAnswered || failure.Status is { StatusCode: StatusCode.Unavailable, DebugException: null };
+                var mayGoOn = attempt + 1 < _channels.Length || (isReachable && failing.Elapsed < timeout);
+                if (!mayGoOn || !(needsLogin || IsTransient(failure)))
                 {
                     var why = failure.Status.DebugException?.GetBaseException().Message ?? failure.Status.Detail;
                     why = why.Length > 0 ? why.TrimEnd('.') : $"{failure.StatusCode}";
@@ -135,7 +166,49 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
                         $"etcd at {endpoints[place]} cannot be read: {why}.{AdviceFor(failure)}", ExitCodes.Failure, failure);
                 }
             }
+
+            await Task.Delay(ExponentialBackoff.Double(FirstPause, LongestPause, times: attempt / _channels.Length));
         }
+    }
+
+    private async Task<Metadata> HeadersAsync(int place)
+    {
+        await _loggingIn.WaitAsync();
+        try
+        {
+            return _headers ??= user is null ? [] : await LogInAsync(place, user);
+        }
+        finally
+        {
+            _loggingIn.Release();
+        }
+    }
+
+    private async Task<Metadata> LogInAsync(int place, Credentials credentials)
+    {
+        var request = new AuthenticateRequest { Name = credentials.Name, Password = credentials.Password.Reveal() };
+        try
+        {
+            var response = await SendAsync<AuthenticateRequest, AuthenticateResponse>(place, "Auth", "Authenticate", request, headers: []);
+            return new Metadata { { "token", response.Token } };
+        }
+        catch (RpcException failure) when (failure.Status.Detail == "etcdserver: authentication is not enabled")
+        {
+            // Like etcdctl, go on without a token.
+            return [];
+        }
+    }
+
+    private async Task<TResponse> SendAsync<TRequest, TResponse>(int place, string service, string name, TRequest request, Metadata headers)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        var method = new Method<TRequest, TResponse>(
+            MethodType.Unary, $"etcdserverpb.{service}", name, MarshallerOf<TRequest>(), MarshallerOf<TResponse>());
+        var options = new CallOptions(headers, DateTime.UtcNow + timeout);
+        var response = await _channels[place].CreateCallInvoker().AsyncUnaryCall(method, host: null, options, request);
+        _hasAnswered = true;
+        return response;
     }
 }
 

@@ -1,43 +1,20 @@
 using System.CommandLine;
-using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Commands.Common;
-using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
-using AkkaRaft.Settings;
-using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Commands.Import;
 
 /// <summary>The command <c>import</c>, which copies a running etcd into an empty cluster.</summary>
-internal sealed class ImportCommand
+internal static class ImportCommand
 {
-    public const string UserOption = "--etcd-user";
-    public const string CaOption = "--etcd-cacert";
-    private const string UserVariable = "ETCDCTL_USER";
-
-    private readonly Option<string> _endpoints = new("--from-etcd")
-    {
-        Description = "The client URLs of etcd, separated by commas.",
-        HelpName = "ENDPOINTS",
-        Required = true,
-    };
-
-    private readonly Option<string?> _user = Parameters.TextOption(UserOption, $"NAME:PASSWORD for etcd (default: ${UserVariable}).");
-    private readonly Option<string?> _ca = Parameters.TextOption(CaOption, "The CA of etcd's certificates, a PEM file.");
-    private readonly Option<string?> _certificate = Parameters.TextOption("--etcd-cert", "A client certificate for etcd, a PEM file.");
-    private readonly Option<string?> _key = Parameters.TextOption("--etcd-key", "The key of that certificate, a PEM file.");
-
     public static Command Create()
     {
-        var import = new ImportCommand();
+        var options = new SourceOptions();
         return ClientCall.Define(
             "import",
             "Copies the keys and leases of a running etcd into an empty cluster. Keys keep their revisions.",
-            [import._endpoints.NotEmpty(), import._user, import._ca, import._certificate, import._key],
-            import.RunAsync);
+            [.. options.All],
+            call => RunAsync(call, options));
     }
 
     private static void Print(ClientCall call, ImportSummary summary, IReadOnlyList<EtcdUser> users, IReadOnlyList<EtcdRole> roles)
@@ -72,14 +49,9 @@ internal sealed class ImportCommand
         static string Listed(IReadOnlyList<string> items, string none) => items.Count > 0 ? string.Join(", ", items) : none;
     }
 
-    private async Task RunAsync(ClientCall call)
+    private static async Task RunAsync(ClientCall call, SourceOptions options)
     {
-        using var source = new EtcdSource(EndpointsOf(call), TlsOf(call), call.Timeout);
-        if (UserOf(call) is { } user)
-        {
-            await source.LogInAsync(user);
-        }
-
+        using var source = options.SourceOf(call);
         var users = await source.ListUsersAsync();
         var roles = await source.ListRolesAsync();
 
@@ -89,58 +61,5 @@ internal sealed class ImportCommand
         var summary = await WorkProgress.ShowAsync(
             call.Json, progress => new EtcdImport(source, target, progress).RunAsync(interrupts.Token));
         Print(call, summary, users, roles);
-    }
-
-    private List<Uri> EndpointsOf(ClientCall call)
-    {
-        var scheme = call.Get(_ca) is null && call.Get(_certificate) is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps;
-        return [.. call.Get(_endpoints)!.Split(',', StringSplitOptions.TrimEntries).Select(Parse)];
-
-        Uri Parse(string text) =>
-            Uri.TryCreate(text.Contains("://") ? text : $"{scheme}://{text}", UriKind.Absolute, out var url)
-                && url.Scheme is "http" or "https"
-                ? url
-                : throw new NodeException($"'{text}' is not an endpoint of etcd, like https://10.0.0.1:2379.", ExitCodes.WrongUse);
-    }
-
-    private Credentials? UserOf(ClientCall call) =>
-        (call.Get(_user) ?? Environment.GetEnvironmentVariable(UserVariable))?.Split(':', 2) switch
-        {
-            null or [""] => null,
-            [var name, var password] => new Credentials(name, password),
-            _ => throw new NodeException($"{UserOption} needs NAME:PASSWORD.", ExitCodes.WrongUse),
-        };
-
-    private static string PemOf(string path) => InputFile.TextOf(InputFile.Read(path, TlsReader.MaxFileBytes));
-
-    private SslClientAuthenticationOptions TlsOf(ClientCall call)
-    {
-        var tls = new SslClientAuthenticationOptions();
-        try
-        {
-            if (call.Get(_ca) is { } ca)
-            {
-                tls.CertificateChainPolicy = new X509ChainPolicy
-                {
-                    TrustMode = X509ChainTrustMode.CustomRootTrust,
-                    RevocationMode = X509RevocationMode.NoCheck,
-                };
-                tls.CertificateChainPolicy.CustomTrustStore.ImportFromPem(PemOf(ca));
-            }
-
-            if (call.Get(_certificate) is { } certificate)
-            {
-                // Convert to PKCS #12, because Windows cannot use a PEM-loaded key for TLS.
-                using var pem = X509Certificate2.CreateFromPem(PemOf(certificate), PemOf(call.Get(_key) ?? certificate));
-                tls.ClientCertificates = [X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), password: null)];
-            }
-
-            return tls;
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
-        {
-            var options = $"{CaOption}, {_certificate.Name} and {_key.Name}";
-            throw new NodeException($"{options} must be readable PEM files: {cause.Message}", ExitCodes.WrongUse, cause);
-        }
     }
 }
