@@ -23,11 +23,10 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
 
     private readonly GrpcChannel[] _channels = [.. endpoints.Select(endpoint => ChannelTo(endpoint, tls))];
 
-    /// <summary>Concurrent calls share one login, because each costs etcd a hash of the password.</summary>
-    private readonly SemaphoreSlim _loggingIn = new(1);
+    private readonly Lock _loginLock = new();
 
-    /// <summary>Null while a login is needed.</summary>
-    private Metadata? _headers;
+    /// <summary>The headers with the token. Concurrent calls share one login, because each costs etcd a hash of the password.</summary>
+    private Task<Metadata>? _login;
     private volatile int _current;
     private volatile bool _hasAnswered;
 
@@ -77,11 +76,7 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
         return roles;
     }
 
-    public void Dispose()
-    {
-        Array.ForEach(_channels, channel => channel.Dispose());
-        _loggingIn.Dispose();
-    }
+    public void Dispose() => Array.ForEach(_channels, channel => channel.Dispose());
 
     private static GrpcChannel ChannelTo(Uri endpoint, SslClientAuthenticationOptions tls) => GrpcChannel.ForAddress(
         endpoint,
@@ -135,14 +130,14 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
     {
         var first = _current;
         var failing = new Stopwatch();
+        Task<Metadata>? refused = null;
         for (var attempt = 0; ; attempt++)
         {
             var place = (first + attempt) % _channels.Length;
-            Metadata? headers = null;
+            var login = CurrentLogin(place, refused);
             try
             {
-                headers = await HeadersAsync(place);
-                var response = await SendAsync<TRequest, TResponse>(place, service, name, request, headers);
+                var response = await SendAsync<TRequest, TResponse>(place, service, name, request, await login);
                 _current = place;
                 return response;
             }
@@ -150,10 +145,7 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
             {
                 failing.Start();
                 var needsLogin = user is not null && IsTokenOld(failure);
-                if (needsLogin)
-                {
-                    Interlocked.CompareExchange(ref _headers, null, headers);
-                }
+                refused = needsLogin ? login : null;
 
                 // If nothing has ever come from etcd, the URL or TLS is wrong, and waiting does not help.
                 var isReachable = _hasAnswered || failure.Status is { StatusCode: StatusCode.Unavailable, DebugException: null };
@@ -171,22 +163,26 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
         }
     }
 
-    private async Task<Metadata> HeadersAsync(int place)
+    /// <summary>Returns the current login. It begins a new one if that has failed, or if etcd has refused its token.</summary>
+    private Task<Metadata> CurrentLogin(int place, Task<Metadata>? refused)
     {
-        await _loggingIn.WaitAsync();
-        try
+        using var scope = _loginLock.EnterScope();
+        if (_login is null or { IsFaulted: true } || _login == refused)
         {
-            return _headers ??= user is null ? [] : await LogInAsync(place, user);
+            _login = LogInAsync(place);
         }
-        finally
-        {
-            _loggingIn.Release();
-        }
+
+        return _login;
     }
 
-    private async Task<Metadata> LogInAsync(int place, Credentials credentials)
+    private async Task<Metadata> LogInAsync(int place)
     {
-        var request = new AuthenticateRequest { Name = credentials.Name, Password = credentials.Password.Reveal() };
+        if (user is null)
+        {
+            return [];
+        }
+
+        var request = new AuthenticateRequest { Name = user.Name, Password = user.Password.Reveal() };
         try
         {
             var response = await SendAsync<AuthenticateRequest, AuthenticateResponse>(place, "Auth", "Authenticate", request, headers: []);

@@ -235,7 +235,7 @@ internal sealed partial class TlsReader(TlsFiles files)
         {
             // The operating system may also have failed to store the key, which only its own message says.
             var problem = $"it is not a PFX file, or {(password is null ? "it needs a password" : "the password is wrong")}"
-                + $" ({failure.Message})";
+                + $", or its key is neither RSA nor ECDSA ({failure.Message})";
             throw new TlsFileException(file, problem, expected, failure);
         }
 
