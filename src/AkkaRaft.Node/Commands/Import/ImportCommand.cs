@@ -44,7 +44,7 @@ internal static class ImportCommand
             users = users.Select(user => new { name = user.Name, roles = user.Roles }),
             roles = roles.Select(role => new { name = role.Name, permissions = role.Permissions }),
         };
-        call.Print(string.Join(Environment.NewLine, lines), json);
+        call.Print(lines, json);
 
         static string Listed(IReadOnlyList<string> items, string none) => items.Count > 0 ? string.Join(", ", items) : none;
     }

@@ -9,7 +9,7 @@ builder.Services.AddAkka("app", akka =>
     akka.AddHocon("akka-raft.event-loop = on", HoconAddMode.Prepend);
     akka.WithRaftLogging().WithRaft<Counter>(raft =>
     {
-        builder.Configuration.Bind("Raft", raft);
+        builder.Configuration.GetSection("Raft").Bind(raft, binder => binder.ErrorOnUnknownConfiguration = true);
 
         // The data stays outside of the project's folder, because the host watches every file there.
         raft.UseSqlite(builder.Configuration["DataDirectory"] ?? $"../data/{raft.ServerId}");

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Wire.AkkaProto;
 using Google.Protobuf;
 
@@ -25,7 +26,7 @@ internal static class Frames
 
     /// <summary>A handshake names the transport's protocol. Akka puts "akka." before it in the paths of actors.</summary>
     public static Address AddressOf(Origin origin) =>
-        new($"akka.{origin.Protocol}", CertificateCheck.OneLine(origin.System), CertificateCheck.OneLine(origin.Host), (int)origin.Port);
+        new($"akka.{origin.Protocol}", PlainText.OfPeer(origin.System), PlainText.OfPeer(origin.Host), (int)origin.Port);
 
     /// <summary>Returns the address of the actor that a frame is for, or null if it has no message.</summary>
     public static Address? RecipientIn(ByteString frame)

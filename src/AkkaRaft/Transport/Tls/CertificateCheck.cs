@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Transport;
 
@@ -48,10 +49,10 @@ internal static class CertificateCheck
             chain.Build(sent[0]);
             var elements = chain.ChainElements.ToList();
             var anchor = elements.FindIndex(element => trusted.RoleUnder(element.Certificate) is not null);
-            var subject = OneLine(sent[0].Subject);
+            var subject = PlainText.OfPeer(sent[0].Subject);
             if (anchor < 0)
             {
-                var foreign = $"presents a certificate from another CA ({subject}, signed by {OneLine(sent[0].Issuer)})";
+                var foreign = $"presents a certificate from another CA ({subject}, signed by {PlainText.OfPeer(sent[0].Issuer)})";
                 return new CertificateVerdict(IssuedAs: null, subject, foreign);
             }
 
@@ -62,7 +63,7 @@ internal static class CertificateCheck
         }
         catch (CryptographicException failure)
         {
-            return new CertificateVerdict(IssuedAs: null, OneLine(sent[0].Subject), WhyUnverified(failure));
+            return new CertificateVerdict(IssuedAs: null, PlainText.OfPeer(sent[0].Subject), WhyUnverified(failure));
         }
         finally
         {
@@ -75,7 +76,8 @@ internal static class CertificateCheck
 
     /// <summary>On Linux, .NET can throw for a wrong signature, with a message that does not say so.</summary>
     public static string WhyUnverified(CryptographicException failure) =>
-        $"presents a certificate that cannot be verified. It may be from another CA with the same name ({OneLine(failure.Message)})";
+        "presents a certificate that cannot be verified. It may be from another CA with the same name"
+        + $" ({PlainText.OfPeer(failure.Message)})";
 
     public static string? WhyNotToday(X509Certificate2 certificate) => DateTime.Now switch
     {
@@ -83,14 +85,6 @@ internal static class CertificateCheck
         var now when now < certificate.NotBefore => $"is not valid before {ToText(certificate.NotBefore)}",
         _ => null,
     };
-
-    /// <summary>Makes text from a peer safe for the log: it cannot forge lines or flood the log.</summary>
-    public static string OneLine(string text)
-    {
-        const int most = 200;
-        var clean = new string([.. text.Select(character => char.IsControl(character) ? ' ' : character)]);
-        return clean.Length <= most ? clean : clean[..most] + "...";
-    }
 
     private static X509ChainPolicy PolicyFor(List<X509Certificate2> sent, TlsCertificates trusted, string? host)
     {
@@ -108,7 +102,7 @@ internal static class CertificateCheck
     private static string? WhyInvalid(List<X509ChainElement> path, TlsCertificates trusted, string? host, bool isConnected)
     {
         var certificate = path[0].Certificate;
-        var name = OneLine(certificate.Subject);
+        var name = PlainText.OfPeer(certificate.Subject);
         var errors = path.SelectMany(element => element.ChainElementStatus)
             .Aggregate(X509ChainStatusFlags.NoError, (flags, status) => flags | status.Status) & ~JudgedHere;
         if (errors.HasFlag(X509ChainStatusFlags.NotValidForUsage))
@@ -118,7 +112,7 @@ internal static class CertificateCheck
 
         if (path.Find(element => trusted.IsRevoked(element.Certificate))?.Certificate is { } revoked)
         {
-            return $"presents a certificate that is revoked ({OneLine(revoked.Subject)}, serial number {revoked.SerialNumber})";
+            return $"presents a certificate that is revoked ({PlainText.OfPeer(revoked.Subject)}, serial number {revoked.SerialNumber})";
         }
 
         if (!isConnected && WhyNotToday(certificate) is { } why)
@@ -128,7 +122,7 @@ internal static class CertificateCheck
 
         if (!isConnected && path.Select(element => WhyNotToday(element.Certificate)).OfType<string>().FirstOrDefault() is { } whyNotCa)
         {
-            return $"presents a certificate from a CA that {whyNotCa} ({name}, signed by {OneLine(certificate.Issuer)})";
+            return $"presents a certificate from a CA that {whyNotCa} ({name}, signed by {PlainText.OfPeer(certificate.Issuer)})";
         }
 
         return errors == X509ChainStatusFlags.NoError ? null : $"presents a certificate that cannot be trusted ({name}: {errors})";
@@ -137,10 +131,10 @@ internal static class CertificateCheck
     /// <summary>Checks that a node which this process has dialed is a member, and is the one that was meant.</summary>
     private static string? WhyNoNode(X509Certificate2 certificate, CertificateRole? role, string? host, bool validateHostName)
     {
-        var name = OneLine(certificate.Subject);
+        var name = PlainText.OfPeer(certificate.Subject);
         if (host is not null && role != CertificateRole.Member)
         {
-            return $"presents a client's certificate ({name}, signed by {OneLine(certificate.Issuer)})";
+            return $"presents a client's certificate ({name}, signed by {PlainText.OfPeer(certificate.Issuer)})";
         }
 
         if (host is not null && validateHostName && !certificate.MatchesHostname(host.Trim('[', ']'), allowCommonName: false))
@@ -155,7 +149,7 @@ internal static class CertificateCheck
     {
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(extension => extension.EnumerateDnsNames().Concat(extension.EnumerateIPAddresses().Select(ip => ip.ToString())));
-        return OneLine(string.Join(", ", names.DefaultIfEmpty("no host")));
+        return PlainText.OfPeer(string.Join(", ", names.DefaultIfEmpty("no host")));
     }
 
     private static string ToText(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);

@@ -257,7 +257,7 @@ internal sealed class TlsPort
             _ when cause is CryptographicException unverified => CertificateCheck.WhyUnverified(unverified),
             (_, IOException) when host is null => "did not finish the handshake. It may not trust this node's certificate",
             (_, IOException) => DialResults.LacksTls,
-            _ => $"failed the handshake ({CertificateCheck.OneLine(cause.GetBaseException().Message)})",
+            _ => $"failed the handshake ({PlainText.OfPeer(cause.GetBaseException().Message)})",
         };
     }
 }
