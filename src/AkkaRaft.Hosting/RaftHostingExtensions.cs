@@ -89,7 +89,10 @@ public static class RaftHostingExtensions
     /// Serializes a type, and all types derived from it, with your functions instead of JSON. Call it on servers and clients.
     /// </summary>
     /// <param name="akka">The system's builder.</param>
-    /// <param name="id">A unique Akka serializer id, at least 100. The log stores it, so it must never change.</param>
+    /// <param name="id">
+    /// A unique Akka serializer id, at least 100. The log stores it, so it must never change. AkkaRaft's packages use 120, 121, 151 and
+    /// 21066 to 21068. The host refuses to start if two serializers have this id.
+    /// </param>
     /// <param name="write">Serializes a value.</param>
     /// <param name="read">Deserializes a value.</param>
     public static AkkaConfigurationBuilder WithRaftSerializer<T>(

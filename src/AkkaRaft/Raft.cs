@@ -302,6 +302,7 @@ public sealed class Raft
         }
 
         AkkaChecks.RefuseUnsupported(system.Settings.Config);
+        ConfiguredSerializers.RequireDistinctIds(system);
         if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider)
         {
             // A spec may load a node's file into a system without remoting.

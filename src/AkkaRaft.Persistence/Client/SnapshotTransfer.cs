@@ -66,7 +66,8 @@ internal static class SnapshotTransfer
                 return null;
             }
 
-            if (await DownloadAsync(store, found, reply.Part, cancellation).ConfigureAwait(false) is { } data)
+            if (await DownloadAsync(store, found, reply.Part, cancellation).ConfigureAwait(false) is { } data
+                && (found.Parts == 1 || await IsStoredAsync(store, criteria.PersistenceId, found, cancellation).ConfigureAwait(false)))
             {
                 var payload = new Proto.Payload { SerializerId = found.SerializerId, Manifest = found.Manifest, Data = data };
                 return new WholeSnapshot(found.SequenceNr, found.Timestamp, payload);
@@ -134,6 +135,24 @@ internal static class SnapshotTransfer
         }
 
         return UnsafeByteOperations.UnsafeWrap(data.GetBuffer().AsMemory(0, (int)data.Length));
+    }
+
+    /// <summary>
+    /// Whether a snapshot has outlasted its download. After a deletion, any caller could have uploaded other parts with the same id, which
+    /// this snapshot's serializer must not read.
+    /// </summary>
+    private static async Task<bool> IsStoredAsync(StoreClient store, string id, Proto.Snapshot snapshot, CancellationToken cancellation)
+    {
+        var same = new Proto.SnapshotCriteria
+        {
+            PersistenceId = id,
+            MinSequenceNr = snapshot.SequenceNr,
+            MaxSequenceNr = snapshot.SequenceNr,
+            MinTimestamp = snapshot.Timestamp,
+            MaxTimestamp = snapshot.Timestamp,
+        };
+        var reply = await store.QueryAsync(new Proto.Query { SelectSnapshot = same }, cancellation).ConfigureAwait(false);
+        return snapshot.Equals(reply.Snapshot);
     }
 
     private static Proto.Snapshot RowOf(WholeSnapshot whole) => new()

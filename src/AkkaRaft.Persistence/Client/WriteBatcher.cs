@@ -82,24 +82,34 @@ internal sealed class WriteBatcher(StoreClient store)
     {
         while (TakeBatch() is [_, ..] batch)
         {
-            try
-            {
-                await SendAsync(batch).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                LastFailure = failure;
-
-                // If the client has given up on the cluster, the other writes would only wait for Akka's timeout, which explains nothing.
-                if (failure is not ProposalRejectedException { Reason: RejectionReason.TooLarge or RejectionReason.InvalidCommand })
-                {
-                    batch.AddRange(TakeAll());
-                }
-
-                batch.ForEach(waiting => waiting.Outcome.TrySetException(failure));
-            }
-
+            await SendOrFailAsync(batch).ConfigureAwait(false);
             FailLate();
+        }
+    }
+
+    private async Task SendOrFailAsync(List<Waiting> batch)
+    {
+        try
+        {
+            await SendAsync(batch).ConfigureAwait(false);
+        }
+        catch (ProposalRejectedException refusal) when (refusal.Reason == RejectionReason.InvalidCommand && batch.Count > 1)
+        {
+            // Only the servers know which serializers this node's certificate may use. One actor's event must not stop the others.
+            var half = batch.Count / 2;
+            await Task.WhenAll(SendOrFailAsync(batch[..half]), SendOrFailAsync(batch[half..])).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            LastFailure = failure;
+
+            // If the client has given up on the cluster, the other writes would only wait for Akka's timeout, which explains nothing.
+            if (failure is not ProposalRejectedException { Reason: RejectionReason.TooLarge or RejectionReason.InvalidCommand })
+            {
+                batch.AddRange(TakeAll());
+            }
+
+            batch.ForEach(waiting => waiting.Outcome.TrySetException(failure));
         }
     }
 

@@ -36,6 +36,12 @@ internal sealed class SnapshotTables(IStateMachineContext context, string space)
             return new Proto.Reply { Refusal = "the earlier parts of the snapshot are gone, after a long pause or a restore" };
         }
 
+        // A caller could otherwise put its own bytes under the row of another snapshot, and so choose their serializer.
+        if (save.Part == 0 && _parts.Get((snapshot.Upload, 0)) is not null)
+        {
+            return new Proto.Reply { Refusal = "another snapshot has the id of this upload" };
+        }
+
         _parts.Set((snapshot.Upload, save.Part), save.Data.ToByteArray());
         if (save.Part < snapshot.Parts - 1)
         {

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -26,6 +27,7 @@ internal sealed class SpecRegion : IRegionBackend
 
         // Listing the entities needs the region's serializer.
         system.Settings.InjectTopLevelFallback(RaftRegionExtensions.Reference.Value);
+        ConfiguredSerializers.RequireDistinctIds(system);
         var settings = RaftClientSettings.From(system.Settings.Config) with { Timeout = client.Timeout };
         var props = RegionActor.PropsOf(new RaftRegion(this), extractor, entity, client.Codec, settings);
         Actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));

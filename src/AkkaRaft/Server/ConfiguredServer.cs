@@ -43,6 +43,8 @@ internal sealed class ConfiguredServer(ActorSystem system, ServerHealth health, 
             return null;
         }
 
+        // With another serializer in the place of ours, a healthy journal would look damaged.
+        ConfiguredSerializers.RequireDistinctIds(system);
         var owner = DirectoryIdentity.Of(settings, StateFormats.Of(stateMachine));
         if (_raft is not null || _repair?.Data.Owner.IsSameOwner(owner) == false)
         {

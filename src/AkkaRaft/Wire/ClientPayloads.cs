@@ -22,7 +22,7 @@ internal sealed class ClientPayloads(ActorSystem system)
 
     private readonly ConcurrentDictionary<(int SerializerId, string Manifest), bool> _verdicts = new();
 
-    /// <summary>Judges a payload, or the one inside it if it is wrapped for an entity.</summary>
+    /// <summary>Judges a payload, or the one inside it if it is wrapped for an entity. It also judges the values nested in that.</summary>
     public bool IsForStateMachine(Command payload)
     {
         try
@@ -31,12 +31,12 @@ internal sealed class ClientPayloads(ActorSystem system)
             {
                 case { SerializerId: EntityPayload.SerializerId }:
                     var content = EntityPayload.Unwrap(payload).Payload;
-                    return IsUsers(content.SerializerId, content.Manifest);
+                    return IsUsers(content.SerializerId, content.Manifest, content.Data);
                 case { SerializerId: ShardingSerializerId, Manifest: ShardingEnvelopeManifest }:
                     return AkkaProto.EntityEnvelope.Parser.ParseFrom(payload.Data.Span).Message is { } message
-                        && IsUsers(message.SerializerId, message.Manifest);
+                        && IsUsers(message.SerializerId, message.Manifest, message.Data.Memory);
                 default:
-                    return IsUsers(payload.SerializerId, payload.Manifest);
+                    return IsUsers(payload.SerializerId, payload.Manifest, payload.Data);
             }
         }
         catch (Exception cause) when (cause is SerializationException or InvalidProtocolBufferException or IOException or ArgumentException)
@@ -44,6 +44,22 @@ internal sealed class ClientPayloads(ActorSystem system)
             // The wrapper or the type's name is malformed, or the type has no serializer. The caller reports the refusal.
             return false;
         }
+    }
+
+    /// <summary>Returns the serializer with this id if its messages carry the values of others, or null.</summary>
+    public INestingSerializer? NestingOf(int serializerId) =>
+        ConfiguredSerializers.Of(system)[serializerId].LastOrDefault() as INestingSerializer;
+
+    private bool IsUsers(int serializerId, string manifest, ReadOnlyMemory<byte> data)
+    {
+        if (!IsUsers(serializerId, manifest))
+        {
+            return false;
+        }
+
+        // The bytes of a nested value are not looked at, so it may not nest others.
+        var nested = NestingOf(serializerId)?.NestedIn(data, manifest) ?? [];
+        return nested.All(value => IsUsers(value.SerializerId, value.Manifest) && NestingOf(value.SerializerId) is null);
     }
 
     private bool IsUsers(int serializerId, string manifest)

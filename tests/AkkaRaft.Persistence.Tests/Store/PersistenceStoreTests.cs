@@ -210,6 +210,56 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
+    public async Task The_bytes_of_a_snapshot_cannot_be_replaced_under_its_serializer()
+    {
+        await ProposeAsync(PartOf("old", part: 0));
+        await ProposeAsync(PartOf("old", part: 1));
+
+        Assert.Contains("another snapshot has the id of this upload", (await ProposeAsync(OtherPartOf("old", part: 0))).Refusal);
+        Assert.Contains("the earlier parts of the snapshot are gone", (await ProposeAsync(OtherPartOf("old", part: 1))).Refusal);
+        Assert.Empty((await ProposeAsync(OtherPartOf("new", part: 0))).Refusal);
+
+        var store = new StoreClient(Client, RaftClientSettings.From(Sys.Settings.Config));
+        var loaded = await Await(store.LoadSnapshotAsync(SnapshotTransfer.AllOf("ann"), default));
+        Assert.Equal("old 0old 1", loaded!.Payload.Data.ToStringUtf8());
+    }
+
+    [Fact]
+    public async Task A_download_does_not_continue_with_the_parts_of_another_snapshot_that_has_taken_its_uploads_id()
+    {
+        await ProposeAsync(PartOf("old", part: 0));
+        await ProposeAsync(PartOf("old", part: 1));
+        var held = Network.DropRequests(when: request => request is Proto.Query { ReadPart: not null });
+        var settings = RaftClientSettings.From(Sys.Settings.Config);
+        var store = new StoreClient(CreateClient(usual => usual with { Timeout = TimeSpan.FromMinutes(1) }), settings);
+        var loading = store.LoadSnapshotAsync(SnapshotTransfer.AllOf("ann"), default);
+        await Await(() => held.Hits > 0, "the request for the second part");
+
+        await ProposeAsync(new Proto.Command { DeleteSnapshots = SnapshotTransfer.AllOf("ann") });
+        await AwaitSweepAsync();
+        await ProposeAsync(OtherPartOf("old", part: 0));
+        Assert.Empty((await ProposeAsync(OtherPartOf("old", part: 1))).Refusal);
+        Network.Heal(held);
+
+        Assert.Null(await Await(loading));
+    }
+
+    [Fact]
+    public async Task A_write_that_the_servers_refuse_does_not_fail_the_others_in_its_batch()
+    {
+        await AwaitLeader();
+        var writes = new WriteBatcher(new StoreClient(Client, RaftClientSettings.From(Sys.Settings.Config)));
+
+        // The first write is sent alone, and the others wait for it.
+        List<Task> innocent = [writes.WriteAsync(WriteOf("ann", 1, 1)), writes.WriteAsync(WriteOf("bob", 1, 1))];
+        var guilty = writes.WriteAsync(WriteOf("eve", 0, 0));
+        innocent.Add(writes.WriteAsync(WriteOf("joe", 1, 1)));
+
+        await Await(Task.WhenAll(innocent));
+        await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(guilty));
+    }
+
+    [Fact]
     public async Task A_burst_of_snapshots_sends_only_a_few_at_once()
     {
         var leader = await AwaitLeader();
@@ -344,6 +394,14 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
             Data = ByteString.CopyFromUtf8($"{upload} {part}"),
         },
     };
+
+    private static Proto.Command OtherPartOf(string upload, int part)
+    {
+        var command = PartOf(upload, part);
+        command.SavePart.PersistenceId = "eve";
+        command.SavePart.Data = ByteString.CopyFromUtf8("other");
+        return command;
+    }
 
     private async Task AwaitSweepAsync()
     {

@@ -25,6 +25,11 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
         "a client's commands and queries cannot use a serializer that lets the sender choose the type, such as Akka's JSON serializer."
         + " Bind them to a serializer of their own, and use no generic type as a manifest";
 
+    private const string WrongNestedSerializer =
+        "the events, snapshots and other values in a client's command cannot use a serializer that lets the sender choose the type, such"
+        + " as Akka's JSON serializer. On all nodes, bind them to a serializer of their own, whose manifests have only letters, digits,"
+        + " spaces and ._+,-:/ characters. Or give this process a certificate from the members' CA";
+
     /// <summary>The manifest of a message between the nodes of a region, or between a proxy and a node.</summary>
     public const string RegionLinkManifest = "l";
 
@@ -122,6 +127,7 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
         var (act, why) = refused switch
         {
             QueryRequest { Query.SerializerId: RaftMessageSerializer.Id } => ("a backup", Denied),
+            ClientRequest { Payload.SerializerId: var id } when payloads.NestingOf(id) is not null => ("a payload", WrongNestedSerializer),
             ClientRequest { Payload.SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
             _ => (AuditEvent.Of(refused).Name, Denied),
         };
