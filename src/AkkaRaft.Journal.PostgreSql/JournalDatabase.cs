@@ -125,12 +125,25 @@ internal static class JournalDatabase
                 + " database, or name a schema of its own as Search Path in the connection string.",
                 cause);
         }
+        catch (PostgresException cause) when (RefusesOptions(cause))
+        {
+            throw new RaftJournalException(
+                $"The journal's connection pooler refuses the startup option that makes each commit durable: {cause.MessageText}. Add"
+                + " `ignore_startup_parameters = options` to pgbouncer.ini, and reload PgBouncer. The settings of the database and the"
+                + " user then apply, and the server checks those.",
+                cause);
+        }
         catch (Exception cause) when (cause is NpgsqlException or ArgumentException or System.Net.Sockets.SocketException)
         {
             throw new RaftJournalException(
                 $"The journal's database cannot be opened: {Describe(cause)}. Check PostgreSQL and connection-string.", cause);
         }
     }
+
+    /// <summary>PgBouncer has one error code for all failures, and the rest of its text depends on its version.</summary>
+    private static bool RefusesOptions(PostgresException failure) =>
+        failure.MessageText.StartsWith("unsupported startup parameter", StringComparison.Ordinal)
+        && failure.MessageText.Contains(" options", StringComparison.Ordinal);
 
     private static void CreateIfMissing(NpgsqlConnection connection, string table, string create)
     {

@@ -13,6 +13,7 @@ public enum SystemPackage
     KubeApiServer,
     Mount,
     Patroni,
+    PgBouncer,
     PostgreSql,
     PowerShell,
     Promtool,
@@ -27,6 +28,9 @@ internal static class SystemPackages
 {
     /// <summary>The interpreter that sees Debian's Python packages; another may come first on the PATH.</summary>
     public const string Python = "/usr/bin/python3";
+
+    /// <summary>Only root has this folder on the PATH.</summary>
+    public const string PgBouncer = "/usr/sbin/pgbouncer";
 
     public const string Qemu = "qemu-aarch64-static";
 
@@ -93,6 +97,7 @@ internal static class SystemPackages
         SystemPackage.Etcd3Gateway => HasModule("etcd3gw") && HasModule("oslotest"),
         SystemPackage.Mount => CanMount.Value,
         SystemPackage.Patroni => HasModule("patroni") && HasModule("etcd") && PostgresFolder is not null && Find("etcdctl") is not null,
+        SystemPackage.PgBouncer => File.Exists(PgBouncer),
         SystemPackage.PostgreSql => PostgresFolder is not null,
         SystemPackage.PowerShell => OperatingSystem.IsLinux() && Find("pwsh") is not null,
         SystemPackage.Qemu => Find(Qemu) is not null && Directory.Exists(Arm64Libraries),
