@@ -20,7 +20,7 @@ internal sealed class ClientPayloads(ActorSystem system)
     private const int MaxManifestLength = 256;
     private const int MaxRemembered = 1024;
 
-    private readonly ConcurrentDictionary<(int SerializerId, string Manifest), bool> _verdicts = new();
+    private readonly ConcurrentDictionary<(int SerializerId, string Manifest, bool IsNested), bool> _verdicts = new();
 
     /// <summary>Judges a payload, or the one inside it if it is wrapped for an entity. It also judges the values nested in that.</summary>
     public bool IsForStateMachine(Command payload)
@@ -52,17 +52,17 @@ internal sealed class ClientPayloads(ActorSystem system)
 
     private bool IsUsers(int serializerId, string manifest, ReadOnlyMemory<byte> data)
     {
-        if (!IsUsers(serializerId, manifest))
+        if (!IsUsers(serializerId, manifest, isNested: false))
         {
             return false;
         }
 
         // The bytes of a nested value are not looked at, so it may not nest others.
         var nested = NestingOf(serializerId)?.NestedIn(data, manifest) ?? [];
-        return nested.All(value => IsUsers(value.SerializerId, value.Manifest) && NestingOf(value.SerializerId) is null);
+        return nested.All(value => IsUsers(value.SerializerId, value.Manifest, isNested: true) && NestingOf(value.SerializerId) is null);
     }
 
-    private bool IsUsers(int serializerId, string manifest)
+    private bool IsUsers(int serializerId, string manifest, bool isNested)
     {
         // Our own serializers read requests for backups, and a region's placement. The other two find types in the data itself.
         var isForbidden = PayloadCodec.IsForAkkasMessages(serializerId)
@@ -74,12 +74,13 @@ internal sealed class ClientPayloads(ActorSystem system)
         }
 
         // A typed command's manifest is only looked up in the state machine's list.
-        return serializerId == PayloadCodec.TypedJsonId || (manifest.Length <= MaxManifestLength && IsHarmless(serializerId, manifest));
+        return serializerId == PayloadCodec.TypedJsonId
+            || (manifest.Length <= MaxManifestLength && IsHarmless(serializerId, manifest, isNested));
     }
 
-    private bool IsHarmless(int serializerId, string manifest)
+    private bool IsHarmless(int serializerId, string manifest, bool isNested)
     {
-        if (_verdicts.TryGetValue((serializerId, manifest), out var isHarmless))
+        if (_verdicts.TryGetValue((serializerId, manifest, isNested), out var isHarmless))
         {
             return isHarmless;
         }
@@ -89,8 +90,8 @@ internal sealed class ClientPayloads(ActorSystem system)
             _verdicts.Clear();
         }
 
-        isHarmless = NamesNoForeignType(serializerId, manifest);
-        _verdicts[(serializerId, manifest)] = isHarmless;
+        isHarmless = NamesNoForeignType(serializerId, manifest, isNested);
+        _verdicts[(serializerId, manifest, isNested)] = isHarmless;
         return isHarmless;
     }
 
@@ -98,7 +99,7 @@ internal sealed class ClientPayloads(ActorSystem system)
     /// Whether a manifest names no type, or one that this system writes with the same serializer. Akka takes a manifest for a type's name
     /// unless the serializer has manifests of its own, and does not tell which serializers do.
     /// </summary>
-    private bool NamesNoForeignType(int serializerId, string manifest)
+    private bool NamesNoForeignType(int serializerId, string manifest, bool isNested)
     {
         // Other characters could describe arrays and generic types, which .NET builds at any cost.
         if (!manifest.All(each => char.IsLetterOrDigit(each) || "._+, -:/".Contains(each)))
@@ -108,7 +109,12 @@ internal sealed class ClientPayloads(ActorSystem system)
 
         // Akka looks for a name without an assembly in its own.
         var type = Type.GetType(manifest) ?? (manifest.Contains(',') ? null : Type.GetType($"{manifest}, Akka"));
-        return type is null
-            || (manifest == type.TypeQualifiedName() && system.Serialization.FindSerializerForType(type).Identifier == serializerId);
+        if (type is null)
+        {
+            // Another node reads a nested value, and may have an assembly that this one lacks.
+            return !isNested || !manifest.Contains(',');
+        }
+
+        return manifest == type.TypeQualifiedName() && system.Serialization.FindSerializerForType(type).Identifier == serializerId;
     }
 }

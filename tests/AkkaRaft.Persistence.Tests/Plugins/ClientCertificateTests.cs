@@ -5,6 +5,7 @@ using Akka.Remote.Hosting;
 using AkkaRaft.Hosting;
 using AkkaRaft.Persistence.Tests.Harness;
 using AkkaRaft.Testing;
+using Google.Protobuf.WellKnownTypes;
 
 namespace AkkaRaft.Persistence.Tests.Plugins;
 
@@ -40,7 +41,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     public async Task A_clients_events_and_snapshots_need_a_serializer_of_their_own()
     {
         var client = await StartClientAsync(TestTls.App);
-        var ann = await Writer.WithAsync(client, "ann", new Note("bound"), "text", 7, new byte[] { 1 });
+        var ann = await Writer.WithAsync(client, "ann", new Note("bound"), "text", 7, new byte[] { 1 }, new Int32Value { Value = 1 });
         Assert.IsType<SaveSnapshotSuccess>(await ann.SaveAsync(new Note("state")));
 
         var snapshot = Assert.IsType<SaveSnapshotFailure>(await ann.SaveAsync(new Unbound("state")));
@@ -82,7 +83,8 @@ public sealed class ClientCertificateTests : IAsyncLifetime
             new() { SerializerId = 7 },
             new() { SerializerId = 13, Manifest = "a" },
 
-            // The serializer for Protobuf loads the type in its manifest.
+            // The serializer for Protobuf loads the type in its manifest, which only the reader may have.
+            new() { SerializerId = 2, Manifest = "Shop.Mailer, Shop" },
             new() { SerializerId = 2, Manifest = "System.Uri, System.Private.Uri" },
         ];
 

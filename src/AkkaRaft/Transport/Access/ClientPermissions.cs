@@ -27,8 +27,8 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
 
     private const string WrongNestedSerializer =
         "the events, snapshots and other values in a client's command cannot use a serializer that lets the sender choose the type, such"
-        + " as Akka's JSON serializer. On all nodes, bind them to a serializer of their own, whose manifests have only letters, digits,"
-        + " spaces and ._+,-:/ characters. Or give this process a certificate from the members' CA";
+        + " as Akka's JSON serializer. On clients and servers, bind their types to a serializer whose manifests have only letters,"
+        + " digits, spaces and ._+,-:/ characters. Or give this process a certificate from the members' CA";
 
     /// <summary>The manifest of a message between the nodes of a region, or between a proxy and a node.</summary>
     public const string RegionLinkManifest = "l";
