@@ -20,6 +20,7 @@ public sealed class SqlImport
 
     /// <summary>The size of each id's largest snapshot.</summary>
     private readonly Dictionary<string, int> _snapshotBytes = [];
+    private readonly HashSet<string> _tags = [];
     private Proto.ImportedRows _batch = new();
     private long _batchBytes;
 
@@ -41,7 +42,7 @@ public sealed class SqlImport
     /// </summary>
     /// <remarks>
     /// The namespace serves nobody else until the import is verified. If the import fails, run it again: it first removes what the last
-    /// one has copied. It keeps all persistence ids in memory.
+    /// one has copied. It keeps all persistence ids and tags in memory.
     /// </remarks>
     /// <param name="system">A server or a client of the store. Its HOCON also has the settings of the SQL plugin.</param>
     /// <param name="progress">Is called at the beginning and the end of each stage, and about once a second.</param>
@@ -52,7 +53,9 @@ public sealed class SqlImport
     /// <param name="targetJournalId">The section of the journal on Raft. The events and the snapshots go to its namespace.</param>
     /// <param name="cancellationToken">Interrupts the import, and the wait for a leader before it.</param>
     /// <exception cref="RaftConfigurationException">A setting is missing or invalid.</exception>
-    /// <exception cref="InvalidDataException">The store cannot hold an event or a snapshot, or the copy differs.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The store cannot hold an event or a snapshot, the database takes two ids or tags for one, or the copy differs.
+    /// </exception>
     /// <exception cref="InvalidOperationException">The namespace is not empty, or another import has begun in it.</exception>
     /// <exception cref="System.Data.Common.DbException">The database cannot be read.</exception>
     /// <exception cref="RaftRequestException">The store was unavailable for longer than the client's timeout.</exception>
@@ -126,6 +129,7 @@ public sealed class SqlImport
             var whyInvalid = _store.WhyTooLarge(@event.CalculateSize()) ?? StoreLimits.WhyInvalid(@event);
             Require(whyInvalid, $"the event {@event.SequenceNr}", @event.PersistenceId);
             NoteNumber(@event.PersistenceId, @event.SequenceNr);
+            _tags.UnionWith(@event.Tags);
             digest.AddEvent(@event);
             progress.CountOne();
         }
@@ -157,7 +161,27 @@ public sealed class SqlImport
             progress.CountOne();
         }
 
+        await RequireOneSpellingAsync().ConfigureAwait(false);
         return digest;
+    }
+
+    /// <summary>The store compares names exactly. It would split an actor or a projection, and the digests would still be equal.</summary>
+    private async Task RequireOneSpellingAsync()
+    {
+        if (await _sql.MergedIdsAsync([.. _highest.Keys.Union(_snapshotBytes.Keys)], _cancellation).ConfigureAwait(false) is { } ids)
+        {
+            throw new InvalidDataException(
+                $"Nothing was imported, because the database takes the persistence ids {ids} for one, and the store would split that"
+                + " actor in two. Choose one spelling, write it into all tables of the journal and the snapshots, and let the"
+                + " application use only that one.");
+        }
+
+        if (await _sql.MergedTagsAsync(_tags, _cancellation).ConfigureAwait(false) is { } tags)
+        {
+            throw new InvalidDataException(
+                $"Nothing was imported, because the database takes the tags {tags} for one, and on the store a query for either would"
+                + " miss events. Choose one spelling, write it into all rows, and let the application use only that one.");
+        }
     }
 
     private void NoteNumber(string id, long number) => _highest[id] = Math.Max(_highest.GetValueOrDefault(id), number);

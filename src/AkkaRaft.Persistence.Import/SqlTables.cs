@@ -93,6 +93,48 @@ internal sealed class SqlTables
             .FirstOrDefaultAsync(cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Returns two persistence ids that a table takes for one, or null.</summary>
+    /// <param name="ids">The ids of all tables. An actor may have saved its snapshot under another spelling than its events.</param>
+    /// <param name="cancellation">Cancels the search.</param>
+    public async Task<Spellings?> MergedIdsAsync(IReadOnlyCollection<string> ids, CancellationToken cancellation)
+    {
+        using var database = _events.GetConnection();
+        using var other = _snapshots?.GetConnection();
+        IQueryable<string>?[] columns =
+        [
+            database.GetTable<JournalRow>().Select(row => row.PersistenceId),
+            _hasMetadata ? database.GetTable<JournalMetaData>().Select(row => row.PersistenceId) : null,
+            other is { UseDateTime: true } ? other.GetTable<DateTimeSnapshotRow>().Select(row => row.PersistenceId) : null,
+            other is { UseDateTime: false } ? other.GetTable<LongSnapshotRow>().Select(row => row.PersistenceId) : null,
+        ];
+        foreach (var column in columns.OfType<IQueryable<string>>())
+        {
+            if (await Spellings.InColumnAsync(column, ids, cancellation).ConfigureAwait(false) is { } merged)
+            {
+                return merged;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns two tags that the plugin's queries take for one, or null.</summary>
+    public async Task<Spellings?> MergedTagsAsync(IReadOnlyCollection<string> tags, CancellationToken cancellation)
+    {
+        using var database = _events.GetConnection();
+        var table = database.GetTable<JournalTagRow>().Select(row => row.TagValue);
+        if (_hasTagTable && await Spellings.InColumnAsync(table, tags, cancellation).ConfigureAwait(false) is { } merged)
+        {
+            return merged;
+        }
+
+        // With a table of tags, no query looks at what an earlier setting has left in the column.
+        var lists = database.GetTable<JournalRow>().Where(row => !row.Deleted && row.Tags != null).Select(row => row.Tags!);
+        return _journal.PluginConfig.TagMode == TagMode.TagTable
+            ? null
+            : await Spellings.InListsAsync(lists, _journal.PluginConfig.TagSeparator, tags, cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Returns the numbers that the events no longer show: those of deleted rows, and those in the metadata table.</summary>
     public async IAsyncEnumerable<Proto.EventKey> DeletedNumbersAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -222,10 +264,11 @@ internal sealed class SqlTables
             return failure.Message.Contains("no such ", StringComparison.Ordinal);
         }
 
-        // These are the codes of PostgreSQL and of MySQL. SQL Server's driver has its codes only in a property of its own.
+        // These are the codes of PostgreSQL and of MySQL. SQL Server's driver (207, 208) and Oracle's MySql.Data (1054, 1146) have theirs
+        // only in a property of their own.
         return failure.SqlState is { } state
             ? state is "42P01" or "42703" or "42S02" or "42S22"
-            : failure.GetType().GetProperty("Number")?.GetValue(failure) is 207 or 208;
+            : failure.GetType().GetProperty("Number")?.GetValue(failure) is 207 or 208 or 1054 or 1146;
     }
 
     private static Proto.EventKey KeyOf(string persistenceId, long number) => new() { PersistenceId = persistenceId, SequenceNr = number };

@@ -40,8 +40,12 @@ public static class Stores
         .AddHocon($"{Events.Hocon(journal)}\n{hocon}", HoconAddMode.Prepend);
 
     /// <summary>Akka.Persistence.Sql on a file, as the default plugins.</summary>
-    public static AkkaConfigurationBuilder WithSqlite(this AkkaConfigurationBuilder akka, string file, string hocon = "") => akka
-        .WithTestSettings(SqlPersistence.JournalConfigPath, $"{SqlSettings(file)}\n{hocon}")
+    public static AkkaConfigurationBuilder WithSqlite(this AkkaConfigurationBuilder akka, string file, string hocon = "") =>
+        akka.WithSql($"{SqlSettings(file)}\n{hocon}");
+
+    /// <summary>The same on the database that the HOCON names.</summary>
+    public static AkkaConfigurationBuilder WithSql(this AkkaConfigurationBuilder akka, string hocon) => akka
+        .WithTestSettings(SqlPersistence.JournalConfigPath, hocon)
         .AddHocon(
             $"""
             akka.persistence.journal.plugin = "{SqlPersistence.JournalConfigPath}"
@@ -51,9 +55,11 @@ public static class Stores
         .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append)
         .WithRemoting("127.0.0.1", 0);
 
-    public static string SqlSettings(string file)
+    public static string SqlSettings(string file) => SqlSettings("SQLite.MS", $"Data Source={file};Pooling=false");
+
+    public static string SqlSettings(string provider, string connectionString)
     {
-        var database = $"provider-name = \"SQLite.MS\", connection-string = {HoconText.Quote($"Data Source={file};Pooling=false")}";
+        var database = $"provider-name = \"{provider}\", connection-string = {HoconText.Quote(connectionString)}";
         return $$"""
             {{SqlPersistence.JournalConfigPath}} { {{database}} }
             {{SqlPersistence.SnapshotStoreConfigPath}} { {{database}} }

@@ -185,6 +185,26 @@ public sealed class SqlImportTests : IAsyncLifetime
         Assert.Equal(["four", "five"], await system.Queries().CurrentEventsByTag("t", Offset.NoOffset()).EventsAsync(system));
     }
 
+    [Fact]
+    public async Task Tags_that_differ_in_case_are_refused_in_a_column_where_SQLite_ignores_it()
+    {
+        await FillAsync(Csv, ann => ann.PersistAsync(new Labeled("four", ["paid"]), new Labeled("five", ["Paid"])));
+        var system = await StartStoreAsync(Csv);
+
+        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system));
+
+        Assert.Contains("takes the tags 'Paid' and 'paid' for one", refusal.Message);
+    }
+
+    [Fact]
+    public async Task Ids_and_tags_that_differ_in_case_stay_apart_where_SQLite_keeps_them_apart()
+    {
+        await FillAsync(more: ann => ann.PersistAsync(new Labeled("four", ["paid"]), new Labeled("five", ["Paid"])));
+        await ExecuteAsync("UPDATE journal SET persistence_id = 'Ann' WHERE sequence_number = 1");
+
+        Assert.Equal(new ImportResult(PersistenceIds: 2, Events: 5, Snapshots: 0), await SqlImport.RunAsync(await StartStoreAsync()));
+    }
+
     [Theory]
     [InlineData(ImportStage.Copying, "UPDATE journal SET message = x'00' WHERE sequence_number = 2", "but the store has 1 ids, 3 events")]
     [InlineData(ImportStage.Verifying, "UPDATE journal SET deleted = 1 WHERE sequence_number = 1", "has changed during the import")]
