@@ -88,8 +88,11 @@ public sealed class RaftLease : Lease
 
     internal KeyValueClient Client => _key.Client;
 
-    /// <summary>Whether Akka.Cluster.Sharding has created this lease. Only its name shows that.</summary>
-    private bool IsOfShard => Settings.LeaseName.StartsWith($"{_system.Name}-shard-", StringComparison.Ordinal);
+    private bool IsOfShard => IsNameOfShard(Settings.LeaseName, _system);
+
+    /// <summary>Whether Akka.Cluster.Sharding has created a lease. Only its name shows that.</summary>
+    internal static bool IsNameOfShard(string name, ActorSystem system) =>
+        name.StartsWith($"{system.Name}-shard-", StringComparison.Ordinal);
 
     /// <summary>Acquires the lease without a callback. See <see cref="Acquire(Action{Exception?})"/>.</summary>
     /// <returns>Whether the lease is acquired.</returns>
