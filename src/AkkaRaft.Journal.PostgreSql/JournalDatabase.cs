@@ -1,4 +1,5 @@
 using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
 using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
@@ -136,7 +137,7 @@ internal static class JournalDatabase
         catch (Exception cause) when (cause is NpgsqlException or ArgumentException or System.Net.Sockets.SocketException)
         {
             throw new RaftJournalException(
-                $"The journal's database cannot be opened: {Describe(cause)}. Check PostgreSQL and connection-string.", cause);
+                $"The journal's database cannot be opened: {FailureText.Of(cause)}. Check PostgreSQL and connection-string.", cause);
         }
     }
 
@@ -181,14 +182,4 @@ internal static class JournalDatabase
         using var command = new NpgsqlCommand(statement, connection);
         return command.ExecuteScalar();
     }
-
-    /// <summary>Describes a failure with its root cause, because Npgsql's own message may say only that it failed to connect.</summary>
-    private static string Describe(Exception failure)
-    {
-        var noticed = OneLine(failure);
-        var root = OneLine(failure.GetBaseException());
-        return noticed.Contains(root, StringComparison.Ordinal) ? noticed : $"{noticed}: {root}";
-    }
-
-    private static string OneLine(Exception failure) => failure.Message.ReplaceLineEndings(" ").TrimEnd('.');
 }

@@ -146,8 +146,8 @@ public sealed class RaftPersistence : IExtension
     private static void RequireOtherServers(ActorSystem system)
     {
         var config = system.Settings.Config;
-        var joins = config.GetBoolean($"akka-raft.state-machines.{Name}.join", config.GetBoolean("akka-raft.join"));
-        if (!joins || ContactPointsIn(config).Count > 0)
+        var join = config.GetString($"akka-raft.state-machines.{Name}.join") ?? config.GetString("akka-raft.join");
+        if (join is not ("on" or "true" or "yes") || ContactPointsIn(config).Count > 0)
         {
             return;
         }

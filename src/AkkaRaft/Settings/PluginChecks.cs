@@ -224,8 +224,11 @@ internal static class PluginChecks
             return "it names no file, so the data is lost when the connection closes";
         }
 
-        return source.Contains(":memory:", StringComparison.OrdinalIgnoreCase)
-            || source.Contains("mode=memory", StringComparison.OrdinalIgnoreCase)
+        // In a plain path, these words are only the name of a folder.
+        var uri = source.StartsWith("file:", StringComparison.OrdinalIgnoreCase) ? source : "";
+        return source.Equals(":memory:", StringComparison.OrdinalIgnoreCase)
+            || uri.Contains(":memory:", StringComparison.OrdinalIgnoreCase)
+            || uri.Contains("mode=memory", StringComparison.OrdinalIgnoreCase)
             || string.Equals(mode, "Memory", StringComparison.OrdinalIgnoreCase)
             ? "a server with an in-memory database forgets its vote and its log when it stops"
             : null;
