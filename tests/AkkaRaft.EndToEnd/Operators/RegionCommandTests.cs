@@ -25,9 +25,15 @@ public sealed class RegionCommandTests
         await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => shops.ProposeAsync(new Remind(), neighbor)));
         await Assert.ThrowsAsync<CommandFailedException>(() => shops.ProposeAsync(new Explode()));
         await SnoozeAsync(shops, new Place(2));
-        await SnoozeAsync(shops, new Explode());
 
-        var lines = (await shops.AskAsync("log", "--entity", Shops.Order)).AssertSucceeded().TrimEnd().Split('\n');
+        // This timer stays pending, because it fires again after each failure.
+        await shops.ProposeAsync(new Snooze(new Explode()));
+
+        var lines = await Eventually.GetAsync("the timer to fail", async () =>
+        {
+            var text = (await shops.AskAsync("log", "--entity", Shops.Order)).AssertSucceeded().TrimEnd();
+            return text.Contains("timer explode") && text.EndsWith("boom)", StringComparison.Ordinal) ? text.Split('\n') : null;
+        });
         var json = JsonElement.Parse((await shops.AskAsync("log", "--entity", Shops.Order, "--json")).AssertSucceeded());
         var others = (await shops.AskAsync("log", "--entity", neighbor)).AssertSucceeded();
 
@@ -40,7 +46,8 @@ public sealed class RegionCommandTests
             """command snooze {"Then":{"$type":"explode"}}""",
             "timer explode (FAILED: System.InvalidOperationException: boom)",
         ];
-        Assert.Equal(story, lines.Select(line => Regex.Replace(line, @"^ *\d+  20\d\d-\d\d-\d\d \d\d:\d\d:\d\dZ  ", "")));
+        var retries = Enumerable.Repeat(story[^1], Math.Max(0, lines.Length - story.Length));
+        Assert.Equal([.. story, .. retries], lines.Select(line => Regex.Replace(line, @"^ *\d+  20\d\d-\d\d-\d\d \d\d:\d\d:\d\dZ  ", "")));
         Assert.Contains("boom", json.GetProperty("entries")[1].GetProperty("error").GetString());
         Assert.Equal(302, others.AsSpan().Count('\n'));
         (await shops.AskAsync("log", "--entity", "nobody")).AssertRefused(ExitCodes.Failure, "has no command for the entity 'nobody'");
