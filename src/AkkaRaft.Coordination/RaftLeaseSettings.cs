@@ -45,6 +45,7 @@ internal sealed class RaftLeaseSettings
         lease.Require(OperationTimeout > TimeSpan.Zero, "lease-operation-timeout", "a duration above zero is expected, such as 5s");
 
         const string expected = $"a list of addresses is expected, {Example}";
+        lease.Require(section.GetString("contact-points") is null or "", "contact-points", expected);
         var contacts = lease.Read("contact-points", () => section.GetStringList("contact-points").ToArray(), expected);
         if (contacts.FirstOrDefault(contact => !IsAddress(contact)) is { } wrong)
         {
@@ -104,7 +105,7 @@ internal sealed class RaftLeaseSettings
     public static string? StoreNameOf(LeaseSettings settings, Config config)
     {
         var section = settings.LeaseConfig;
-        if (section.GetString("state-machine") is { Length: > 0 } name)
+        if (new SettingsReader(section).OptionalText("state-machine") is { Length: > 0 } name)
         {
             return NamedSettings.WhyInvalid(name) is null
                 ? name

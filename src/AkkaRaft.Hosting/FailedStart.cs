@@ -9,6 +9,10 @@ namespace AkkaRaft.Hosting;
 internal static class FailedStart
 {
     private static int _isWatching;
+    private static volatile bool _isInterrupted;
+
+    /// <summary>Notes that a host was told to stop before it had started. Its remaining services then throw, as Kestrel does.</summary>
+    public static void OnInterrupted() => _isInterrupted = true;
 
     /// <summary>Returns the reason in one line, or null if the exception is a bug that deserves its stack trace.</summary>
     public static string? Explain(Exception failure) => failure switch
@@ -53,6 +57,11 @@ internal static class FailedStart
         if (failure is AggregateException { InnerExceptions: [var only] })
         {
             failure = only;
+        }
+
+        if (failure is OperationCanceledException && _isInterrupted)
+        {
+            Environment.Exit(Environment.ExitCode);
         }
 
         var why = failure is RaftStartException or RaftConfigurationException ? Explain(failure) : WhyCannotListen(failure);

@@ -32,13 +32,19 @@ internal sealed class HostFailures
     public CancellationToken Stopping => _lifetime?.ApplicationStopping ?? CancellationToken.None;
 
     /// <summary>
-    /// Sets exit code 1 if a background service throws. .NET would exit with 0, so a service manager would not restart the host.
+    /// Sets exit code 1 if a background service throws. .NET would exit with 0, so a service manager would not restart the host. It would
+    /// also abort after a Ctrl-C during the start, which takes seconds with a server.
     /// </summary>
-    public void WatchBackgroundServices()
+    public void WatchStop()
     {
         var services = _services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();
         Stopping.Register(() =>
         {
+            if (_lifetime is { ApplicationStarted.IsCancellationRequested: false })
+            {
+                FailedStart.OnInterrupted();
+            }
+
             if (services.Exists(service => service.ExecuteTask is { IsFaulted: true }))
             {
                 Fail(stopsHost: false);

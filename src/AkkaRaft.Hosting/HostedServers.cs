@@ -239,7 +239,7 @@ internal sealed class HostedServers : Setup
         HostedTls.Check(system, isServer: false);
         var listeners = resolver.GetService<IServiceProvider>().GetServices<IHasListeners>().SelectMany(service => service.Listeners);
         Exposure.Of(system).Add(listeners);
-        new HostFailures(system).WatchBackgroundServices();
+        new HostFailures(system).WatchStop();
         if (_servers.Count > 0 && !HasDefault)
         {
             var standIn = system.ActorOf(Props.Create(() => new NoDefaultServer(Listed)), NamedSettings.DefaultActorName);

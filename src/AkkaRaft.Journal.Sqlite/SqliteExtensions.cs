@@ -1,4 +1,5 @@
 using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
@@ -12,8 +13,7 @@ public static class SqliteExtensions
         where TOptions : class, IJournalOptions
     {
         ArgumentNullException.ThrowIfNull(options);
-        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
-        options.UseJournal(SqliteRaftJournal.In(Path.GetFullPath(directory)), directory);
+        options.UseJournal(SqliteRaftJournal.In(DataPath.FullPathOf(directory)), directory);
         return options;
     }
 }

@@ -46,6 +46,7 @@ public static class RaftRegionExtensions
         ArgumentNullException.ThrowIfNull(extractor);
         ArgumentNullException.ThrowIfNull(configure);
         NamedSettings.CheckName(name);
+        FailedStart.ExitIfUnhandled();
         var options = new RaftRegionOptions();
         configure(options);
         return Add(akka, new HostedRegion(name, typeof(TEntity), services => entity(services), extractor, options));

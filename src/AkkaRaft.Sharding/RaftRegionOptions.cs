@@ -1,3 +1,4 @@
+using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding;
@@ -121,9 +122,8 @@ public sealed class RaftRegionOptions : IJournalOptions, IRaftOptions
     public void UseJournal(RaftJournal journal, string directory)
     {
         ArgumentNullException.ThrowIfNull(journal);
-        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
         Journal = journal;
-        DataDirectory = Path.GetFullPath(directory);
+        DataDirectory = DataPath.FullPathOf(directory);
     }
 
     /// <exception cref="RaftConfigurationException">An option makes no sense.</exception>

@@ -1,4 +1,5 @@
 using AkkaRaft.Journal.Files;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
@@ -12,8 +13,7 @@ public static class FileJournalExtensions
         where TOptions : class, IJournalOptions
     {
         ArgumentNullException.ThrowIfNull(options);
-        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
-        options.UseJournal(new FilesRaftJournal(FileJournalFiles.Of(Path.GetFullPath(directory))), directory);
+        options.UseJournal(new FilesRaftJournal(FileJournalFiles.Of(DataPath.FullPathOf(directory))), directory);
         return options;
     }
 }

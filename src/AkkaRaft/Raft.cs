@@ -131,7 +131,8 @@ public sealed class Raft
         catch (Exception ended) when (ended is OperationCanceledException or InvalidOperationException && system.IsTerminating())
         {
             // The caller sees the same as after a shutdown that comes a moment later.
-            return system.DeadLetters;
+            var provider = ((ExtendedActorSystem)system).Provider;
+            return provider.ResolveActorRef(provider.Guardian.Path / actorName);
         }
     }
 
@@ -212,10 +213,11 @@ public sealed class Raft
     /// <exception cref="RaftConfigurationException">The journal belongs to another server or cluster. The server stays down.</exception>
     /// <exception cref="DataDamagedException">The journal or the snapshots are damaged. The server stays down.</exception>
     /// <exception cref="UnsupportedVersionException">The state machine's code is older than the active version.</exception>
+    /// <exception cref="OperationCanceledException">The server has stopped first, or the token was canceled.</exception>
     public static async Task WhenStarted(IActorRef raft, CancellationToken cancellationToken = default)
     {
-        // A replay may take longer than the application's akka.actor.ask-timeout.
-        var answer = await raft.Ask<object>(new AwaitStarted(), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+        var answer = await AskUnlessStoppedAsync(raft, new AwaitStarted(), cancellationToken).ConfigureAwait(false)
+            ?? throw new OperationCanceledException("The server has stopped during its start.");
         if (answer is ServerRefused refused)
         {
             throw refused.Cause;
@@ -231,15 +233,9 @@ public sealed class Raft
     /// <exception cref="IOException">A file of the data directory was deleted or replaced while in use.</exception>
     public static async Task WhenStopped(IActorRef raft, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(raft);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var refusal = raft.Ask<ServerRefused>(new AwaitRefusal(), Timeout.InfiniteTimeSpan, over.Token);
-        var first = await Task.WhenAny(refusal, raft.WatchAsync(over.Token)).ConfigureAwait(false);
-        await over.CancelAsync().ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        if (first == refusal)
+        if (await AskUnlessStoppedAsync(raft, new AwaitRefusal(), cancellationToken).ConfigureAwait(false) is ServerRefused refused)
         {
-            throw (await refusal.ConfigureAwait(false)).Cause;
+            throw refused.Cause;
         }
     }
 
@@ -483,4 +479,16 @@ public sealed class Raft
 
     /// <summary>The server's status. <see cref="RaftStatus.DownReason"/> is set if the server is not running.</summary>
     public sealed record StatusReply(RaftStatus Status) : Reply;
+
+    /// <summary>Returns a server's answer, or null if it stops first. That may take longer than akka.actor.ask-timeout.</summary>
+    private static async Task<object?> AskUnlessStoppedAsync(IActorRef raft, object question, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(raft);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var answer = raft.Ask<object>(question, Timeout.InfiniteTimeSpan, over.Token);
+        var first = await Task.WhenAny(answer, raft.WatchAsync(over.Token)).ConfigureAwait(false);
+        await over.CancelAsync().ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        return first == answer ? await answer.ConfigureAwait(false) : null;
+    }
 }

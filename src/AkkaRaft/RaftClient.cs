@@ -31,6 +31,9 @@ public sealed class RaftClient : IDisposable
     private readonly Patience _commandPatience;
     private readonly Patience _queryPatience;
 
+    /// <summary>The cluster that the settings name, or empty. A status also comes from the servers of others.</summary>
+    internal string RequiredClusterId => _settings.ClusterId;
+
     internal RaftClient(ActorSystem system, RaftClientSettings settings, PayloadCodec codec, ICallRoute route)
     {
         System = system;

@@ -145,11 +145,10 @@ public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
     public RaftServerOptions UseJournal(RaftJournal journal, string directory)
     {
         ArgumentNullException.ThrowIfNull(journal);
-        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
 
         // An invalid name is reported when the host starts.
         Journal = Name is null || NamedSettings.WhyInvalid(Name) is not null ? journal : journal.CopyFor(Name);
-        DataDirectory = Path.GetFullPath(directory);
+        DataDirectory = DataPath.FullPathOf(directory);
         return this;
     }
 

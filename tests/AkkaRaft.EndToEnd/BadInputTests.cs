@@ -28,6 +28,19 @@ public sealed class BadInputTests : IDisposable
         Assert.StartsWith("akkaraft: Unknown command '日本'", error.Error);
     }
 
+    [Theory]
+    [InlineData("status")]
+    [InlineData("member", "list")]
+    public async Task A_command_that_only_shows_a_cluster_obeys_the_cluster_id(params string[] command)
+    {
+        await using var cluster = TestCluster.Start(nodes: 1);
+        await cluster.SetAsync("colour", "blue");
+        string[] words = [.. command, "--timeout", "60", "--contact", cluster.Contacts[0], "--cluster-id"];
+
+        (await CommandLineRun.RunAsync([.. words, "other"])).AssertRefused(ExitCodes.Failure, "cluster 'end-to-end', not to 'other'");
+        Assert.Contains("leader", (await CommandLineRun.RunAsync([.. words, "end-to-end"])).AssertSucceeded());
+    }
+
     [Fact]
     public async Task A_missing_argument_is_named() =>
         (await CommandLineRun.RunAsync("set", "key")).AssertRefused(ExitCodes.WrongUse, "VALUE");

@@ -49,10 +49,24 @@ public sealed class WebCounterSampleTests : IDisposable
         await host.PrintsAsync("The proposal was rejected");
     }
 
+    /// <summary>Kestrel starts after the server, and throws if the host is stopping by then.</summary>
+    [Fact]
+    public async Task A_stop_during_the_start_exits_with_0()
+    {
+        using var host = Launch($"a=127.0.0.1:{_ports[1]}");
+        await host.PrintsAsync("Who can get in");
+
+        Assert.True(await host.TerminateAsync() == 0, host.Output);
+        Assert.DoesNotContain("Unhandled", host.Output);
+    }
+
+    private RunningProgram Launch(string members) => new(
+        _folder.Path,
+        ["dotnet", ReadmeProgram.SampleAssembly("WebCounter"), "--urls", Url, "--Raft:ServerId", "a", "--Raft:Members", members]);
+
     private async Task<RunningProgram> StartAsync(string members)
     {
-        var sample = ReadmeProgram.SampleAssembly("WebCounter");
-        var host = new RunningProgram(_folder.Path, ["dotnet", sample, "--urls", Url, "--Raft:ServerId", "a", "--Raft:Members", members]);
+        var host = Launch(members);
         await host.PrintsAsync("Now listening on");
         return host;
     }

@@ -29,9 +29,14 @@ internal static partial class ArgumentChecks
             : null;
 
     /// <summary>A script that passes -h as a value must not take the help's exit code for a write.</summary>
-    private static string? WhyNotHelp(ParseResult parsed, List<Token> arguments) => parsed.Action is HelpAction && arguments.Count > 0
-        ? $"Nothing was done: -h or --help shows the help only without arguments. {Advice}"
-        : null;
+    private static string? WhyNotHelp(ParseResult parsed, List<Token> arguments)
+    {
+        // --contact takes the arguments that follow it.
+        var mayHideArguments = parsed.CommandResult.Children.OfType<OptionResult>().Any(option => option.Tokens.Count > 1);
+        return parsed.Action is HelpAction && (arguments.Count > 0 || mayHideArguments)
+            ? $"Nothing was done: -h or --help shows the help only without arguments. {Advice}"
+            : null;
+    }
 
     /// <summary>The parser gives a separate true to the flag before it, and takes the yes of <c>--json=yes</c> for an argument.</summary>
     private static string? WhyNotFlag(ParseResult parsed, List<string> words)

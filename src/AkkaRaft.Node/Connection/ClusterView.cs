@@ -160,7 +160,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     {
         while (true)
         {
-            _reports = await StatusReport.AskAllAsync(client, contacts.Union(_members), cancellation);
+            _reports = (await StatusReport.AskAllAsync(client, contacts.Union(_members), cancellation)).OfCluster(client);
             _members.UnionWith(_reports.MemberContacts());
             var found = find();
             if (found is not null || waited.Elapsed + PollInterval > timeout)

@@ -67,6 +67,20 @@ internal static class StatusReport
     public static string? WhyUnreachable(RaftClient client, string contact) =>
         DialResults.Of(client.System).Explain([ActorPath.Parse(NodeAddress.Normal(contact)).Address], isClient: true).SingleOrDefault();
 
+    /// <summary>Drops the statuses of other clusters than the client's. Throws if only those have answered.</summary>
+    public static NodeReport[] OfCluster(this NodeReport[] all, RaftClient client)
+    {
+        var id = client.RequiredClusterId;
+        if (Array.Find(all, IsForeign) is { } other && !all.Any(report => report.Status?.ClusterId == id))
+        {
+            throw new NodeException($"{other.Name} belongs to the cluster '{other.Status!.ClusterId}', not to '{id}'.", ExitCodes.Failure);
+        }
+
+        return [.. all.Select(each => IsForeign(each) ? each with { Status = null, WhyUnreachable = "it is in another cluster" } : each)];
+
+        bool IsForeign(NodeReport report) => id.Length > 0 && report.Status is { } status && status.ClusterId != id;
+    }
+
     public static List<RaftStatus> RunningServers(this IEnumerable<NodeReport> all) =>
         [.. all.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.DownReason is null)];
 

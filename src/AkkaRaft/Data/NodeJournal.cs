@@ -23,7 +23,7 @@ internal static class NodeJournal
 
     /// <summary>Returns the full path of the data directory, or null if the configuration names none.</summary>
     public static string? DirectoryIn(Config config, string? name = null) =>
-        config.GetString(DirectoryKey(name)) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
+        new SettingsReader(config).OptionalText(DirectoryKey(name)) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 
     /// <summary>Returns the journal of a server that has a data directory. The default is SQLite, in that directory.</summary>
     /// <exception cref="RaftConfigurationException">The journal's package is missing.</exception>
@@ -156,7 +156,7 @@ internal static class NodeJournal
             _ => null,
         };
 
-        string Text(string setting) => config.GetString($"{plugin}.{setting}") ?? "";
+        string Text(string setting) => new SettingsReader(config).OptionalText($"{plugin}.{setting}");
 
         // The SQL journals' packages depend on this one, so they are loaded by name, as Akka loads their plugins.
         RaftJournal Load(string kind, string location)

@@ -45,6 +45,7 @@ internal class HoconFile
 
         SubstitutionChecks.Check(_substitutions, _places);
         Config = Parse(text.ToString());
+        SubstitutionChecks.RefuseJoins(_substitutions, Config);
     }
 
     /// <summary>The path of the file, as it was given.</summary>
@@ -186,7 +187,7 @@ internal class HoconFile
 
     /// <summary>Quotes the value in <c>key=value</c> unless it is a list, an object or already quoted.</summary>
     private static string Quoted(string setting) =>
-        setting.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value] && value is not ['[' or '{' or '"', ..]
+        setting.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value] && value is not ['[' or '{' or '"' or '\'', ..]
             ? $"{key} = {HoconValues.Quote(value)}"
             : setting;
 

@@ -191,7 +191,8 @@ internal sealed partial class HoconShape
     {
         Expect(Kind is "word" or "quoted" or "path", $"a value for {key}");
         var place = Here;
-        var isOneWord = Kind is "word" && _tokens[_at + 1].Kind is not ("word" or "quoted" or "path");
+        var isJoined = _tokens[_at + 1].Kind is "word" or "quoted" or "path";
+        var isOneWord = Kind is "word" && !isJoined;
         var value = new StringBuilder();
         for (; Kind is "word" or "quoted" or "path"; _at++)
         {
@@ -200,7 +201,7 @@ internal sealed partial class HoconShape
             {
                 var path = _tokens[_at].Value["${".Length..^"}".Length];
                 RefuseOptional(path, _list ?? key);
-                Substitutions.Add(new Substitution((_list ?? key).Replace("\"", ""), path, Here, IsInList: _list is not null));
+                Substitutions.Add(new Substitution((_list ?? key).Replace("\"", ""), path, Here, IsInList: _list is not null, isJoined));
             }
         }
 
@@ -293,6 +294,7 @@ internal sealed partial class HoconShape
         var advice = restOfLine switch
         {
             _ when restOfLine.Contains('\\') => $". {PathAdvice}",
+            ['*', ..] when isAfterWord && _tokens[_at - 1].Value == "/" => ". A comment begins with # or //",
             ['`' or '^' or '?' or '!' or '@' or '*' or '&', ..] => PutInQuotes,
             _ when isAfterWord && Kind is "assign" => PutInQuotes,
             _ when isAfterWord && Kind is "word" => ". Put a key with spaces in quotes",

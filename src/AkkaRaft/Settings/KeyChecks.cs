@@ -66,7 +66,7 @@ internal static class KeyChecks
         foreach (var (key, isOverride) in file.UnsubstitutedKeys.Where(each => !read.Any(section => IsIn(each.Key, section))))
         {
             RefuseBareKey(file, key);
-            if (isOverride)
+            if (isOverride || key.StartsWith("akka.", StringComparison.OrdinalIgnoreCase))
             {
                 var hint = "The keys begin with akka-raft, akkaraft or akka, and no substitution in the file uses this one.";
                 throw file.WithPlaces(new RaftConfigurationException(key, hint));
@@ -85,7 +85,7 @@ internal static class KeyChecks
     }
 
     /// <summary>
-    /// Finds our keys below another spelling of our section, such as <c>AkkaRaft</c>, or inside <c>akka</c>, where a missing brace puts
+    /// Finds keys below another spelling of our section, such as <c>AkkaRaft</c>, or inside <c>akka</c>, where a missing brace puts
     /// them. Sections of the application are not searched: it may keep one for each node, and choose among them.
     /// </summary>
     private static void RefuseMisnamedSections(HoconValue section, string path)
@@ -99,13 +99,14 @@ internal static class KeyChecks
             }
 
             var isExact = path.Length == 0 && name is ("akka-raft" or "akkaraft");
-            var isSimilar = path + name == "akka.raft" || IsTypoOf("akkaraft", name);
-            if (!isExact && isSimilar && value.GetObject()?.Items.Keys.FirstOrDefault(key => FullKeyOf(key) is not null) is { } key)
+            var isSimilar = $"{path}{name}".Equals("akka.raft", StringComparison.OrdinalIgnoreCase) || IsTypoOf("akkaraft", name);
+            if (!isExact && isSimilar && value.GetObject()?.Items.Keys.FirstOrDefault() is { } key)
             {
-                throw WrongSection($"{path}{name}.{key}", FullKeyOf(key)!);
+                var right = LibraryKeys.Concat(ProgramKeys).MinBy(each => Distance(each, key.ToLowerInvariant()))!;
+                throw WrongSection($"{path}{name}.{key}", FullKeyOf(right)!);
             }
 
-            if (path.Length > 0 || name is "akka" or "akkaraft")
+            if (path.Length > 0 || name.ToLowerInvariant() is "akka" or "akkaraft")
             {
                 RefuseMisnamedSections(value, $"{path}{name}.");
             }

@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Settings;
 
-/// <summary>Checks that a section without defaults is an object with only known keys.</summary>
+/// <summary>Checks that a section without defaults is an object with only known keys, each with a single value.</summary>
 internal static class NodeSection
 {
     public static void Check(Config config, string section, params IReadOnlyList<string> known)
@@ -17,6 +17,11 @@ internal static class NodeSection
         if (value?.GetObject()?.Items.Keys.Except(known).FirstOrDefault() is { } unknown)
         {
             throw new RaftConfigurationException($"{section}.{unknown}", $"The valid keys in {section} are: {keys}.");
+        }
+
+        foreach (var key in known)
+        {
+            new SettingsReader(config).OptionalText($"{section}.{key}");
         }
     }
 }

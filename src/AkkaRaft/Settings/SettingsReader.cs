@@ -21,7 +21,15 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
     public static SettingsReader WithDefaults(Config config) =>
         new(ReferenceEquals(config, Raft.DefaultConfig) ? config : config.WithFallback(Raft.DefaultConfig));
 
-    public string Text(string key) => Read(key, () => Config.GetString(key) ?? "", "a string is expected");
+    /// <summary>Reads a single value. Akka alone would take a list or an object for no value, which often turns a feature off.</summary>
+    public string Text(string key)
+    {
+        Require(Config.GetValue(key)?.IsString() == true, key, "a string is expected");
+        return Config.GetString(key) ?? "";
+    }
+
+    /// <summary>Like <see cref="Text"/>, but empty if the key is missing.</summary>
+    public string OptionalText(string key) => Config.HasPath(key) ? Text(key) : "";
 
     public bool Switch(string key) => Read(
         key,

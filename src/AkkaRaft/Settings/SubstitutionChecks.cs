@@ -1,3 +1,5 @@
+using Akka.Configuration;
+
 namespace AkkaRaft.Settings;
 
 /// <summary>Refuses the substitutions that Akka's parser would ignore, or would follow without a limit.</summary>
@@ -22,6 +24,16 @@ internal static class SubstitutionChecks
         {
             RequireEnd(substitution, all);
             RefuseMerge(substitution, keys);
+        }
+    }
+
+    /// <summary>Refuses a list or an object that is joined with something. Akka would drop the other parts.</summary>
+    public static void RefuseJoins(IEnumerable<Substitution> all, Config resolved)
+    {
+        if (all.FirstOrDefault(each => each.IsJoined && resolved.GetValue(each.Target)?.IsString() == false) is { } joined)
+        {
+            throw new RaftConfigurationException(
+                $"{joined.Place}: joining objects or lists is not supported. Write the whole value of {joined.Key}");
         }
     }
 
@@ -64,5 +76,5 @@ internal static class SubstitutionChecks
     }
 }
 
-/// <summary>A <c>${Target}</c> in the value of a key. Neither path has quotes.</summary>
-internal sealed record Substitution(string Key, string Target, string Place, bool IsInList);
+/// <summary>A <c>${Target}</c> in the value of a key. Neither path has quotes. It is joined if the value has other parts too.</summary>
+internal sealed record Substitution(string Key, string Target, string Place, bool IsInList, bool IsJoined);

@@ -18,6 +18,7 @@ public sealed class FailedStartTests : IDisposable
     [InlineData("--node=4", "RaftServerOptions.ServerId is 'node4'")]
     [InlineData("--tls=nowhere", "The caFile of WithRaftTls is 'nowhere/ca.pem', but the file does not exist")]
     [InlineData("--raft:RestoreFrom=lost.backup", "lost.backup")]
+    [InlineData("--raft:BackupInterval=24:00:00", "raft:BackupInterval is '24:00:00'")]
     public Task A_bad_option(string option, string reason) => AssertFailsAsync(reason, option);
 
     [Fact]

@@ -30,6 +30,7 @@ public sealed class AmbiguousArgumentsTests
     [Theory]
     [InlineData("shows the help only without arguments", "set", "k", "-h")]
     [InlineData("shows the help only without arguments", "set", "--help", "1")]
+    [InlineData("shows the help only without arguments", "set", "--contact=127.0.0.1:1", "k", "v", "-h")]
     [InlineData("'-hello' is not an option", "set", "k", "-hello")]
     [InlineData("'--tll' is not an option", "set", "k", "--tll")]
     [InlineData("'--jsno' is not an option", "list", "--jsno")]

@@ -51,13 +51,34 @@ public sealed class TypedOptionsTests
     [InlineData("Raft:BACKUP_INTERVAL=01:00:00", "The closest match is Raft:BackupInterval.")]
     [InlineData("Raft:Join=yes", "at 'Raft:Join' to type 'System.Boolean'")]
     [InlineData("Raft:ServerId:0=a", "Raft:ServerId is a section or a list")]
-    [InlineData("Raft:Members=b=127.0.0.1:5002", "Set each, as Raft:Members:a.")]
+    [InlineData("Raft:Members=b=127.0.0.1:5002", "Set each, as Raft:Members:ID.")]
+    [InlineData("Raft:Members:b:Address=127.0.0.1:5002", "Raft:Members:b is a section or a list")]
+    [InlineData("Raft:OnException=Halt,FailCommand", "FailCommand or Halt is expected")]
     public void A_setting_that_the_binder_would_ignore_is_refused(string setting, string cause)
     {
         var section = From(setting).GetSection("Raft");
 
         Assert.Contains(cause, Assert.Throws<RaftStartException>(() => section.Bind(new RaftServerOptions())).Message);
     }
+
+    [Fact]
+    public void A_strict_binder_also_refuses_the_name_of_an_internal_property()
+    {
+        var section = From("Raft:DataDirectory=data").GetSection("Raft");
+
+        var refusal = Assert.Throws<RaftStartException>(
+            () => section.Bind(new RaftServerOptions(), binder => binder.ErrorOnUnknownConfiguration = true));
+
+        Assert.StartsWith("Raft:DataDirectory is not a setting. Move it out of Raft", refusal.Message);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\"/var/lib/app\"")]
+    [InlineData("data\r")]
+    public void A_data_directory_as_a_file_of_variables_leaves_it_is_refused(string directory) => Assert.StartsWith(
+        $"The data directory is '{directory}'",
+        Assert.Throws<RaftConfigurationException>(() => new RaftServerOptions().UseFileJournal(directory)).Message);
 
     [Fact]
     public void Keys_of_the_application_and_empty_values_are_left_alone()

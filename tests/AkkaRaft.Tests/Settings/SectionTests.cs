@@ -20,6 +20,8 @@ public sealed class SectionTests
     [InlineData("akka-raft.state-machines.orders.tls.ca = ca.crt", "akka-raft.tls")]
     [InlineData("akka.raft.data-directory = data", "akka-raft.data-directory")]
     [InlineData("akka { remote { akka-raft.join = on } }", "akka-raft.join")]
+    [InlineData("Akka.Raft.data-dir = data", "akka-raft.data-directory")]
+    [InlineData("AkkaRaft.DataDirectory = data", "akka-raft.data-directory")]
     [InlineData("AkkaRaft.join = on", "akka-raft.join")]
     [InlineData("akka_raft.etcd.port = 2379", "akkaraft.etcd")]
     [InlineData("\"akka-raft.join\" = on", "akka-raft.join")]
@@ -48,7 +50,6 @@ public sealed class SectionTests
     [InlineData("akkaraft { etcd.port = 2379, postgres = \"Host=db\" }")]
     [InlineData("node1.akka-raft.server-id = node1")]
     [InlineData("raft.members = [ann], data-directory = data")]
-    [InlineData("akka.raft.of-another-library = on")]
     public void The_sections_of_the_program_and_of_the_user_are_left_alone(string settings) =>
         Assert.Null(Record.Exception(() => Raft.CreateSetup(ConfigurationFactory.ParseString(settings))));
 }

@@ -22,7 +22,7 @@ internal static class StatusCommand
         }
         while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Timeout < call.TimeoutOr(seconds: 4));
 
-        reports = await AddOtherMembersAsync(call, reports);
+        reports = await AddOtherMembersAsync(call, reports.OfCluster(call.Client));
         if (call.Json)
         {
             Console.WriteLine(StatusReport.ToJson(reports));

@@ -16,10 +16,11 @@ builder.Services.AddAkka("app", akka =>
     });
 
     // Without TLS, a node starts only on loopback.
-    var tls = builder.Configuration.GetSection("Tls");
-    if (tls["Ca"] is { Length: > 0 } ca)
+    var tls = new TlsOptions();
+    builder.Configuration.GetSection("Tls").Bind(tls, binder => binder.ErrorOnUnknownConfiguration = true);
+    if (tls.Ca is { Length: > 0 } ca)
     {
-        akka.WithRaftTls(ca, tls["Certificate"] ?? "", tls["Key"], tls["Password"], clientCaFile: tls["ClientCa"], crlFile: tls["Crl"]);
+        akka.WithRaftTls(ca, tls.Certificate ?? "", tls.Key, tls.Password, clientCaFile: tls.ClientCa, crlFile: tls.Crl);
     }
 });
 builder.Services.AddRaftClient();
