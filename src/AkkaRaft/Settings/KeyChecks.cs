@@ -102,8 +102,7 @@ internal static class KeyChecks
             var isSimilar = $"{path}{name}".Equals("akka.raft", StringComparison.OrdinalIgnoreCase) || IsTypoOf("akkaraft", name);
             if (!isExact && isSimilar && value.GetObject()?.Items.Keys.FirstOrDefault() is { } key)
             {
-                var right = LibraryKeys.Concat(ProgramKeys).MinBy(each => Distance(each, key.ToLowerInvariant()))!;
-                throw WrongSection($"{path}{name}.{key}", FullKeyOf(right)!);
+                throw WrongSection($"{path}{name}.{key}", FullKeyOf(NearestTo(key, [.. LibraryKeys, .. ProgramKeys]))!);
             }
 
             if (path.Length > 0 || name.ToLowerInvariant() is "akka" or "akkaraft")
@@ -134,7 +133,7 @@ internal static class KeyChecks
         {
             if (!known.TryGetValue(key, out var usual))
             {
-                var nearest = known.Keys.MinBy(candidate => Distance(candidate, key));
+                var nearest = NearestTo(key, known.Keys);
                 throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {path}.{nearest}.");
             }
 
@@ -173,6 +172,10 @@ internal static class KeyChecks
 
         static string LettersOf(string name) => name.Replace("-", "").Replace("_", "").ToLowerInvariant();
     }
+
+    /// <summary>An abbreviation is far from its key by the number of edits, so a key that begins with it comes first.</summary>
+    private static string NearestTo(string key, IEnumerable<string> known) => known.MinBy(each =>
+        (!each.StartsWith(key, StringComparison.OrdinalIgnoreCase), Distance(each, key.ToLowerInvariant())))!;
 
     /// <summary>Returns the Levenshtein distance between two texts.</summary>
     private static int Distance(string left, string right)
