@@ -68,7 +68,7 @@ internal static class KeyChecks
             RefuseBareKey(file, key);
             if (isOverride || key.StartsWith("akka.", StringComparison.OrdinalIgnoreCase))
             {
-                var hint = "The keys begin with akka-raft, akkaraft or akka, and no substitution in the file uses this one.";
+                var hint = "The sections are akka, akka-raft and akkaraft, and no substitution in the file uses this one.";
                 throw file.WithPlaces(new RaftConfigurationException(key, hint));
             }
         }
