@@ -42,7 +42,8 @@ internal static class FailedStart
 
     /// <summary>
     /// Makes an unhandled failure to start end the process with exit code 1. The runtime would abort with a stack trace and a core dump. An
-    /// application that catches the exception is not affected, and neither are other exceptions.
+    /// interrupted start ends without an error. An application that catches the exception is not affected, and neither are other
+    /// exceptions.
     /// </summary>
     public static void ExitIfUnhandled()
     {

@@ -164,7 +164,7 @@ internal static class KeyChecks
     public static IReadOnlyList<string> KeysOf(Config config, string section) =>
         config.GetValue(section)?.GetObject()?.Items.Keys.ToList() ?? [];
 
-    /// <summary>Whether a key is a known one, apart from its case, its hyphens and underscores, and a slip of the finger.</summary>
+    /// <summary>Whether a key is a known one, apart from its case, its hyphens and underscores, and one or two typos.</summary>
     public static bool IsTypoOf(string known, string key)
     {
         // Two edits can turn a short key into an unrelated word.

@@ -19,9 +19,11 @@ internal static class NodeSection
             throw new RaftConfigurationException($"{section}.{unknown}", $"The valid keys in {section} are: {keys}.");
         }
 
+        // Reading a value refuses a list or an object.
+        var reader = new SettingsReader(config);
         foreach (var key in known)
         {
-            new SettingsReader(config).OptionalText($"{section}.{key}");
+            reader.OptionalText($"{section}.{key}");
         }
     }
 }
