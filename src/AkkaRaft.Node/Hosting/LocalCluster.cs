@@ -9,12 +9,14 @@ internal sealed class LocalCluster(IReadOnlyList<LocalNode> nodes, Action<string
     public IReadOnlyList<NodeProcess> Processes => _processes;
 
     /// <summary>Whether any node is alive. A process killed from the dashboard counts as alive, because the user can restart it.</summary>
-    public bool IsAlive => _processes.Any(process => process.IsRunning || process.WasKilled);
+    public bool IsAlive => _processes.Any(process => process.End is null || process.WasKilled);
 
     public static LocalCluster Start(IReadOnlyList<LocalNode> nodes, Action<string, string> output) => new(nodes, output);
 
     public void Restart(int node)
     {
+        _processes[node].WaitUntilGone();
+
         // Dispose of the old process later: other threads may still use it.
         _replaced.Add(_processes[node]);
         _processes[node] = new NodeProcess(_processes[node].Node, output);

@@ -8,8 +8,11 @@ namespace AkkaRaft.Node.Hosting;
 internal sealed class NodeProcess : IDisposable
 {
     private const int KeptLines = 20;
+    private static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(5);
     private readonly Process _process;
     private readonly ConcurrentQueue<string> _lastLines = new();
+    private readonly Task _ended;
+    private volatile string? _error;
 
     public NodeProcess(LocalNode node, Action<string, string> output, IReadOnlyDictionary<string, string>? environment = null)
     {
@@ -31,9 +34,12 @@ internal sealed class NodeProcess : IDisposable
 
         _process = Process.Start(start)!;
         _process.OutputDataReceived += (_, line) => OnOutput(line.Data, output);
-        _process.ErrorDataReceived += (_, line) => OnOutput(line.Data, output);
+        _process.ErrorDataReceived += (_, line) => OnError(line.Data, output);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
+
+        // This also waits for the end of the output.
+        _ended = _process.WaitForExitAsync();
     }
 
     public LocalNode Node { get; }
@@ -50,6 +56,9 @@ internal sealed class NodeProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
+    /// <summary>Why the process has ended. Null while it runs, and until all of its output has been read.</summary>
+    public ProcessEnd? End => _ended.IsCompletedSuccessfully ? new ProcessEnd(ExitCode, _error) : null;
+
     public IReadOnlyList<string> LastLines => _lastLines.ToArray();
 
     /// <summary>Closes the node's standard input. Unlike a signal, this also works on Windows.</summary>
@@ -60,6 +69,9 @@ internal sealed class NodeProcess : IDisposable
         WasKilled = true;
         _process.Kill();
     }
+
+    /// <summary>Waits until a killed process has released its port and its data directory.</summary>
+    public void WaitUntilGone() => _process.WaitForExit(KillTimeout);
 
     public void Pause()
     {
@@ -103,6 +115,12 @@ internal sealed class NodeProcess : IDisposable
         "dotnet" => [Environment.ProcessPath!, typeof(NodeProcess).Assembly.Location],
         _ => ["dotnet", typeof(NodeProcess).Assembly.Location],
     };
+
+    private void OnError(string? line, Action<string, string> output)
+    {
+        _error = ProcessEnd.ErrorIn(line) ?? _error;
+        OnOutput(line, output);
+    }
 
     private void OnOutput(string? line, Action<string, string> output)
     {
