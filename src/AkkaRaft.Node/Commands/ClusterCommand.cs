@@ -70,24 +70,19 @@ internal static class ClusterCommand
         await using var dashboard = hasDashboard ? await ClusterDashboard.StartAsync(nodes, dashboardPort) : null;
         certificates?.Create(nodes.Select(node => node.Name));
         using var cluster = LocalCluster.Start(dashboard?.Nodes ?? nodes, OnOutput);
+        dashboard?.Watch(cluster);
         var address = dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n";
         var hints = new LocalHints(nodes, certificates);
         await using var session = ClusterConnection.Start(
             [.. nodes.Select(node => node.Contact)], ClientTimeout, certificates?.LoadOperator());
         try
         {
-            dashboard?.Watch(cluster);
             Console.WriteLine($"{address}{hints.Roles}Ctrl-C stops the nodes.");
             await ShowAsync(cluster, session.Client, hints, redraws: !passOutput && !Console.IsOutputRedirected, stop.Token);
         }
         finally
         {
-            if (dashboard is not null)
-            {
-                await dashboard.ReleaseAsync();
-            }
-
-            await cluster.StopAsync(StopTimeout);
+            await (dashboard?.StopClusterAsync(StopTimeout) ?? cluster.StopAsync(StopTimeout));
         }
 
         if (!stop.Token.IsCancellationRequested)
@@ -140,14 +135,9 @@ internal static class ClusterCommand
     private static string StateOf(NodeReport report) => $"{StatusReport.RoleOf(report)} {report.ProcessId} {report.Status?.IsDiskFull}"
         + (report.Status is { Formation: { } formation } status ? FormationText.Of(status.Server, formation, status.Members) : "");
 
-    private static NodeReport Report(NodeProcess process, RaftStatus? status) => process.IsRunning
-        ? new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id, Etcd: process.EtcdUrl)
-        : new NodeReport(process.Node.Contact, process.Node.Name, status, null, $"ended with {process.ExitCode}", ErrorOf(process));
+    private static NodeReport Report(NodeProcess process, RaftStatus? status) => process.End is { } end
+        ? new NodeReport(process.Node.Contact, process.Node.Name, status, null, end.How, end.Error)
+        : new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id, Etcd: process.EtcdUrl);
 
-    // A killed process prints no error, and its exit code comes from the signal.
-    private static string? ErrorOf(NodeProcess process) =>
-        process.ExitCode is > 0 and <= ExitCodes.InternalError ? process.LastLines.LastOrDefault() : null;
-
-    private static string EndOf(NodeProcess process) =>
-        $"{process.Node.Name} ended with {process.ExitCode}: {process.LastLines.LastOrDefault("it printed nothing")}";
+    private static string EndOf(NodeProcess process) => $"{process.Node.Name} {process.End?.ToString() ?? "has ended"}";
 }

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Threading.Channels;
-using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Observer;
 using AkkaRaft.Node.Terminal;
@@ -8,122 +6,161 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>Applies dashboard actions to a local cluster, and streams its state to each open page as server-sent events.</summary>
+/// <summary>Applies the dashboard's actions and the nodes' reports one at a time, and tells the open pages what has changed.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
     public const string Closed = "The dashboard has no login, so it is closed while the store has authentication on.";
 
-    /// <summary>How many events a page may lag by before it is disconnected. It then reconnects and gets the current state.</summary>
-    private const int MaxWaitingEvents = 2000;
-
     private readonly Lock _lock = new();
-    private readonly HashSet<Channel<string>> _pages = [];
+    private readonly OpenPages _pages;
+    private readonly Chronicle _chronicle;
+    private readonly OpenProposals _proposals;
+    private readonly WatchedNode[] _watched;
     private readonly NodeChannel[] _channels;
-    private readonly SortedDictionary<int, ObservedNode> _views = [];
     private readonly HashSet<Link> _cut = [];
     private volatile AccessView? _access;
+    private LocalCluster? _cluster;
     private double _speed = 1;
-    private string _publishedCluster = "";
+    private bool _isStopping;
+    private bool _isReleased;
+    private ClusterReach _reach;
+    private PageEvent _picture;
+    private List<ProposalEntry> _awaited = [];
 
     public ClusterControls(IReadOnlyList<LocalNode> nodes)
     {
-        _channels = [.. nodes.Select((_, node) => new NodeChannel(view => OnView(node, view)))];
+        _pages = new OpenPages(() => IsOpen);
+        _chronicle = new Chronicle(_pages);
+        _proposals = new OpenProposals(_chronicle);
+        _watched = [.. nodes.Select(node => new WatchedNode(node.Name))];
+        _reach = CurrentReach();
+        _picture = ClusterPicture.Of(_reach, _speed, _isStopping);
+        _channels = [.. nodes.Select((_, node) => new NodeChannel(report => Update(() => OnReport(node, report))))];
         Nodes = [.. nodes.Select((node, i) => node with { Settings = [.. node.Settings, _channels[i].Setting] })];
     }
 
     public List<LocalNode> Nodes { get; }
-
-    public LocalCluster? Cluster { get; set; }
 
     /// <summary>The newest authentication state that any node has reported, so it needs no quorum. Null until one has caught up.</summary>
     public AccessView? Access => _access;
 
     private bool IsOpen => _access is { IsEnabled: false };
 
-    public Channel<string> Open()
-    {
-        var page = Channel.CreateBounded<string>(MaxWaitingEvents);
-        lock (_lock)
-        {
-            foreach (var text in _views.Select(view => NodeEvent(view.Key, view.Value)).Prepend(ClusterEvent()))
-            {
-                Send(page, text);
-            }
+    public void Watch(LocalCluster cluster) => Update(() => _cluster = cluster);
 
-            _pages.Add(page);
-            SendOrders();
-            return page;
-        }
+    public string WhyNoLeader()
+    {
+        using var scope = _lock.EnterScope();
+        return ClusterPicture.WhyNoLeader(_reach);
     }
 
-    public void Close(Channel<string> page) => Update(() =>
+    public Channel<PageEvent> Open()
     {
-        _pages.Remove(page);
+        using var scope = _lock.EnterScope();
+        var logs = _watched.Select((node, i) => node.Log is { } log ? ClusterPicture.Of(Nodes[i].Name, log) : null).OfType<PageEvent>();
+        var page = _pages.Open([_picture, .. logs, .. _chronicle.Lines]);
+        SendOrders();
+        return page;
+    }
+
+    public void Close(Channel<PageEvent> page) => Update(() =>
+    {
+        _pages.Close(page);
         SendOrders();
     });
 
-    public void Execute(string[] path, string body) => Update(() =>
+    /// <summary>Carries out an action. For a proposal, returns the number of its line in the chronicle.</summary>
+    public long? Execute(string[] path, Stream body)
     {
+        using var scope = _lock.EnterScope();
+
         // Check again, because authentication may have been turned on while the client was sending the request body.
         if (!IsOpen)
         {
             throw new ControlException(Closed, StatusCodes.Status403Forbidden);
         }
 
-        Act(path, body);
-    });
-
-    public void Restore() => Update(() =>
-    {
-        _cut.Clear();
-        SetSpeed(1);
-    });
-
-    /// <summary>Makes a change under the lock, and sends the cluster's state to the pages if it differs from the last one sent.</summary>
-    public void Update(Action? change = null)
-    {
-        lock (_lock)
+        if (_isStopping)
         {
-            change?.Invoke();
-            var current = ClusterEvent();
-            if (current != _publishedCluster)
-            {
-                _publishedCluster = current;
-                Publish(current);
-            }
+            throw new ControlException("The cluster is stopping.");
         }
+
+        if (path is ["nodes", var name, "proposals"])
+        {
+            return Propose(IndexOf(name), ActionBody.Write(body));
+        }
+
+        Update(() => Act(path, body));
+        return null;
     }
+
+    /// <summary>Undoes all faults, so that the nodes can shut down.</summary>
+    public void BeginStop() => Update(() =>
+    {
+        _isStopping = true;
+        UndoFaults();
+    });
+
+    /// <summary>Shows how the processes have ended, and never touches them again.</summary>
+    public void Release()
+    {
+        using var scope = _lock.EnterScope();
+        Poll();
+        _isReleased = true;
+    }
+
+    /// <summary>Notices processes that have ended or fallen silent, and shows the pages that the dashboard itself is alive.</summary>
+    public void Poll() => Update(() => _pages.Publish(PageEvent.Of("alive", new { })));
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_channels.Select(channel => channel.DisposeAsync().AsTask()));
 
-    private static T Parse<T>(string body)
+    /// <summary>Makes a change under the lock, and passes on all that follows from it.</summary>
+    private void Update(Action change)
     {
-        try
+        using var scope = _lock.EnterScope();
+        if (_isReleased)
         {
-            return JsonSerializer.Deserialize<T>(body, JsonSerializerOptions.Web) ?? throw new JsonException();
+            return;
         }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+
+        change();
+        var reach = CurrentReach();
+        ClusterPicture.Record(_chronicle, _reach, reach);
+        _reach = reach;
+        foreach (var away in reach.Nodes.Except(reach.Answering))
         {
-            var names = string.Join(" and ", typeof(T).GetProperties().Select(property => $"\"{property.Name.ToLowerInvariant()}\""));
-            throw new ControlException($"JSON with {names} is expected.", StatusCodes.Status400BadRequest);
+            _proposals.OnAway(away);
+        }
+
+        if (!_proposals.Awaited.SequenceEqual(_awaited))
+        {
+            _awaited = _proposals.Awaited;
+            SendOrders();
+        }
+
+        var picture = ClusterPicture.Of(reach, _speed, _isStopping);
+        if (picture != _picture)
+        {
+            _picture = picture;
+            _pages.Publish(picture);
         }
     }
 
-    private void Act(string[] path, string body)
+    private ClusterReach CurrentReach() => new([.. _watched.Select((node, i) => node.FactsOf(_cluster?.Processes[i]))], [.. _cut]);
+
+    private void Act(string[] path, Stream body)
     {
         switch (path)
         {
-            case ["nodes", var name, "proposals"]:
-                Propose(IndexOf(name), Parse<ProposedValue>(body));
-                break;
             case ["nodes", var name, var action]:
                 ChangeProcess(name, action);
                 break;
             case ["links", var one, var other, var action and ("cut" or "heal")]:
-                ChangeLink(IndexOf(one), IndexOf(other), isCut: action == "cut");
+                ChangeLink(one, other, isCut: action == "cut");
                 break;
             case ["time"]:
-                SetSpeed(Parse<Speed>(body).Value);
+                _speed = ActionBody.Speed(body);
+                SendOrders();
                 break;
             case ["time", "step"]:
                 Step();
@@ -136,15 +173,15 @@ internal sealed class ClusterControls : IAsyncDisposable
     private void ChangeProcess(string name, string action)
     {
         var node = IndexOf(name);
-        var process = ProcessOf(node);
+        var process = _cluster?.Processes[node] ?? throw new ControlException("The cluster is still starting.");
         switch (action)
         {
             case "start" when process is { IsRunning: true, WasKilled: false }:
                 throw new ControlException($"{name} is already running.");
             case "start":
-                Cluster!.Restart(node);
+                _cluster.Restart(node);
                 break;
-            case "kill" or "pause" or "continue" when !process.IsRunning:
+            case "kill" or "pause" or "continue" when process is { IsRunning: false } or { WasKilled: true }:
                 throw new ControlException($"{name} is not running.");
             case "kill":
                 process.Kill();
@@ -152,43 +189,32 @@ internal sealed class ClusterControls : IAsyncDisposable
             case "pause" when !ProcessSignals.AreSupported:
                 throw new ControlException("Windows cannot pause a process.");
             case "pause":
-                process.Pause();
+                _watched[node].Pause(process);
                 break;
             case "continue":
-                process.Resume();
+                _watched[node].Resume(process);
                 break;
             default:
                 throw new ControlException($"Unknown action '{action}'. Use kill, pause, continue or start.");
         }
     }
 
-    private void ChangeLink(int one, int other, bool isCut)
+    private void ChangeLink(string one, string other, bool isCut)
     {
-        if (one == other)
+        if (IndexOf(one) == IndexOf(other))
         {
-            throw new ControlException($"{Nodes[one].Name} has no link to itself.");
+            throw new ControlException($"{one} has no link to itself.");
         }
 
         if (isCut)
         {
-            _cut.Add(LinkOf(one, other));
+            _cut.Add(Link.Between(one, other));
         }
         else
         {
-            _cut.Remove(LinkOf(one, other));
+            _cut.Remove(Link.Between(one, other));
         }
 
-        SendOrders();
-    }
-
-    private void SetSpeed(double speed)
-    {
-        if (speed is not (>= 0 and <= 1))
-        {
-            throw new ControlException("The speed must be from 0 (paused) to 1 (real time).");
-        }
-
-        _speed = speed;
         SendOrders();
     }
 
@@ -197,27 +223,32 @@ internal sealed class ClusterControls : IAsyncDisposable
         // Pages must receive the pause before the step.
         Update(() => _speed = 0);
         SendOrders(steps: true);
-        Publish(EventOf("step", new { milliseconds = NodeOrder.StepMilliseconds, speed = NodeOrder.StepSpeed }));
+        _pages.Publish(PageEvent.Of("step", new { milliseconds = NodeOrder.StepMilliseconds, speed = NodeOrder.StepSpeed }));
     }
 
-    private void Propose(int node, ProposedValue proposed)
+    private long Propose(int node, ActionBody.WriteBody write)
     {
-        if (proposed is not { Key.Length: > 0, Value: not null })
+        var proposed = new ProposedValue(_chronicle.NewId(), write.Key, write.Value);
+        var facts = _reach.Nodes[node];
+        if (facts.Server is null)
         {
-            throw new ControlException("A proposal needs a key and a value.");
+            throw Refusal($"{facts.Name} {NodeWords.StateOf(facts).TrimEnd('.')}.");
         }
 
-        if (ProcessOf(node) is not { IsRunning: true, IsPaused: false })
+        if (!_proposals.TryMakeRoom() || !_channels[node].TrySend(propose: proposed))
         {
-            throw new ControlException($"{Nodes[node].Name} is not running.");
+            throw Refusal($"{OpenProposals.MaxOpen} proposals are already waiting.");
         }
 
-        _channels[node].Send(_channels[node].State with { Propose = proposed });
+        _proposals.Add(proposed, facts.Name);
+        return proposed.Id;
+
+        ControlException Refusal(string why)
+        {
+            _proposals.Reject(proposed, facts.Name, why);
+            return new ControlException(why) { Line = proposed.Id };
+        }
     }
-
-    private static Link LinkOf(int one, int other) => new(Math.Min(one, other), Math.Max(one, other));
-
-    private NodeProcess ProcessOf(int node) => Cluster?.Processes[node] ?? throw new ControlException("The cluster is still starting.");
 
     private int IndexOf(string name)
     {
@@ -227,22 +258,33 @@ internal sealed class ClusterControls : IAsyncDisposable
 
     private void SendOrders(bool steps = false)
     {
-        foreach (var (node, channel) in _channels.Index())
+        foreach (var (node, channel) in Nodes.Zip(_channels))
         {
-            var cutOff = Nodes.Where((_, other) => _cut.Contains(LinkOf(node, other))).Select(other => other.Name);
-            channel.State = new NodeOrder(Watched: _pages.Count > 0, [.. cutOff], _speed);
-            channel.Send(channel.State with { Steps = steps });
+            var cutOff = Nodes.Select(other => other.Name).Where(other => _cut.Contains(Link.Between(node.Name, other)));
+            channel.State = new NodeOrder(Watched: _pages.Any, [.. cutOff], _speed, _awaited);
+            channel.TrySend(steps);
         }
     }
 
-    private void OnView(int node, ObservedNode view)
+    private void OnReport(int node, ObservedNode report)
     {
-        lock (_lock)
+        LearnAccess(report.Access);
+        var isCurrent = _watched[node].OnReport(report, _cluster?.Processes[node]);
+
+        // What a replaced process has said about a proposal is still true.
+        foreach (var news in report.Proposals)
         {
-            LearnAccess(view.Access);
-            var known = _views.GetValueOrDefault(node);
-            _views[node] = new ObservedNode(view.Server ?? known?.Server, view.Log ?? known?.Log, [], []);
-            Publish(NodeEvent(node, view with { Access = null }));
+            _proposals.OnReport(news, (report.Server ?? _reach.Nodes[node].LastSeen)?.History ?? 0);
+        }
+
+        if (isCurrent && report.Log is { } log)
+        {
+            _pages.Publish(ClusterPicture.Of(Nodes[node].Name, log));
+        }
+
+        if (isCurrent && report.Server is { } server)
+        {
+            _pages.Publish(ClusterPicture.Of(Nodes[node].Name, server, report.Sent));
         }
     }
 
@@ -257,59 +299,18 @@ internal sealed class ClusterControls : IAsyncDisposable
         if (reported.IsEnabled)
         {
             // Nobody could undo these faults through a closed dashboard.
-            Restore();
-            foreach (var process in Cluster?.Processes.Where(process => process is { IsRunning: true, IsPaused: true }) ?? [])
-            {
-                process.Resume();
-            }
+            UndoFaults();
         }
     }
 
-    private void Publish(string text)
+    private void UndoFaults()
     {
-        foreach (var page in _pages)
+        _cut.Clear();
+        _speed = 1;
+        SendOrders();
+        foreach (var (node, process) in _watched.Zip(_cluster?.Processes ?? []))
         {
-            Send(page, text);
+            node.Resume(process);
         }
     }
-
-    /// <summary>Sends an event to a page. Disconnects the page if authentication is on, or if it lags too far.</summary>
-    private void Send(Channel<string> page, string text)
-    {
-        var isSent = IsOpen && page.Writer.TryWrite(text);
-        if (!isSent)
-        {
-            page.Writer.TryComplete();
-        }
-    }
-
-    private static string EventOf(string name, object data) =>
-        $"event: {name}\ndata: {JsonSerializer.Serialize(data, JsonSerializerOptions.Web)}\n\n";
-
-    private string NodeEvent(int node, ObservedNode view) => EventOf("node", new { name = Nodes[node].Name, view });
-
-    private string ClusterEvent() => EventOf("cluster", new
-    {
-        nodes = Nodes.Select((node, i) => new
-        {
-            node.Name,
-            Address = ContactPoint.ShortName(node.Contact),
-            State = Cluster?.Processes[i] switch
-            {
-                { WasKilled: true } => "killed",
-                { IsRunning: false } => "ended",
-                { IsPaused: true } => "paused",
-                _ => "running",
-            },
-            LastOutput = Cluster?.Processes[i] is { IsRunning: false } ended ? ended.LastLines.LastOrDefault("it printed nothing") : null,
-        }),
-        cut = _cut.Select(link => new[] { Nodes[link.One].Name, Nodes[link.Other].Name }),
-        speed = _speed,
-        canPause = ProcessSignals.AreSupported,
-    });
-
-    private sealed record Speed(double Value);
-
-    /// <summary>The link between two nodes in both directions. <c>One</c> is the lower index.</summary>
-    private readonly record struct Link(int One, int Other);
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
 using Microsoft.AspNetCore.Builder;
@@ -12,14 +13,15 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 {
     public const int UsualPort = 4050;
 
-    /// <summary>An action's body has at most a key and a value that somebody has typed or pasted. Kestrel refuses more with 413.</summary>
-    private const int MaxBodyBytes = 2 << 20;
+    /// <summary>Tells a page or a script which line of the events is about its proposal.</summary>
+    private const string ProposalHeader = "Proposal-Id";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ClusterControls _controls;
     private readonly CancellationTokenSource _stop = new();
     private HttpHost? _http;
+    private LocalCluster? _cluster;
     private Timer? _poll;
 
     private ClusterDashboard(IReadOnlyList<LocalNode> nodes) => _controls = new ClusterControls(nodes);
@@ -51,21 +53,18 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     public void Watch(LocalCluster cluster)
     {
-        _controls.Cluster = cluster;
-
-        // Nodes can also exit on their own.
-        _poll = new Timer(_ => _controls.Update(), null, TimeSpan.Zero, PollInterval);
+        _cluster = cluster;
+        _controls.Watch(cluster);
+        _poll = new Timer(_ => _controls.Poll(), null, TimeSpan.Zero, PollInterval);
     }
 
-    /// <summary>Restores links and normal speed, so that the nodes can shut down.</summary>
-    public async Task ReleaseAsync()
+    /// <summary>Restores links and normal speed, and stops the nodes while the pages watch.</summary>
+    public async Task StopClusterAsync(TimeSpan timeout)
     {
-        if (_poll is not null)
-        {
-            await _poll.DisposeAsync();
-        }
-
-        _controls.Restore();
+        _controls.BeginStop();
+        await _cluster!.StopAsync(timeout);
+        await _poll!.DisposeAsync();
+        _controls.Release();
     }
 
     public async ValueTask DisposeAsync()
@@ -85,7 +84,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private void Map(WebApplication application)
     {
-        application.Use(GuardAsync).Use(RequireOpenAsync);
+        application.UseWebSockets().Use(GuardAsync).Use(RequireOpenAsync);
         application.MapGet("/{file=index.html}", SendFileAsync);
         application.MapGet("/events", StreamAsync);
         application.MapPost("/{**action}", ExecuteAsync);
@@ -109,9 +108,10 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         var origin = request.Headers.Origin.ToString();
         var site = request.Headers["Sec-Fetch-Site"].ToString();
         var isOwn = (origin.Length == 0 || origin == $"http://{request.Host}") && site is "" or "same-origin" or "none";
-        return HttpMethods.IsGet(request.Method) || isOwn
-            ? next(context)
-            : RefuseAsync(context, $"A page from '{origin}' may not change this cluster.");
+
+        // A browser hides the answer to another site's GET, but not the messages of its WebSocket.
+        var onlyReads = HttpMethods.IsGet(request.Method) && !context.WebSockets.IsWebSocketRequest;
+        return onlyReads || isOwn ? next(context) : RefuseAsync(context, $"A page from '{origin}' may not watch or change this cluster.");
     }
 
     private Task RequireOpenAsync(HttpContext context, RequestDelegate next)
@@ -120,7 +120,8 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         {
             case null:
                 context.Response.Headers["Refresh"] = "1";
-                return RefuseAsync(context, "The dashboard opens once the nodes have a leader.", StatusCodes.Status503ServiceUnavailable);
+                var why = $"The dashboard opens once the nodes have a leader.\n\n{_controls.WhyNoLeader()}\n";
+                return RefuseAsync(context, why, StatusCodes.Status503ServiceUnavailable);
             case { IsEnabled: true }:
                 return RefuseAsync(context, ClusterControls.Closed);
             default:
@@ -150,36 +151,45 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         await file.CopyToAsync(context.Response.Body, context.RequestAborted);
     }
 
+    private static void NameProposal(HttpContext context, long? line)
+    {
+        if (line is not null)
+        {
+            context.Response.Headers[ProposalHeader] = $"{line}";
+        }
+    }
+
     private async Task ExecuteAsync(HttpContext context)
     {
-        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxBodyBytes;
-        using var body = new StreamReader(context.Request.Body, leaveOpen: true);
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = ActionBody.MaxBytes;
+        using var body = new MemoryStream();
         try
         {
-            var path = context.Request.Path.Value!.Trim('/').Split('/');
-            _controls.Execute(path, await body.ReadToEndAsync(context.RequestAborted));
+            await context.Request.Body.CopyToAsync(body, context.RequestAborted);
+            body.Position = 0;
+            NameProposal(context, _controls.Execute(context.Request.Path.Value!.Trim('/').Split('/'), body));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+        catch (BadHttpRequestException refusal) when (refusal.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            await RefuseAsync(context, ActionBody.TooLarge, refusal.StatusCode);
         }
         catch (ControlException refusal)
         {
+            NameProposal(context, refusal.Line);
             await RefuseAsync(context, refusal.Message, refusal.Status);
         }
     }
 
     private async Task StreamAsync(HttpContext context)
     {
-        context.Response.ContentType = "text/event-stream";
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stop.Token);
         var page = _controls.Open();
         try
         {
-            await foreach (var text in page.Reader.ReadAllAsync(end.Token))
-            {
-                // This overload also flushes.
-                await context.Response.WriteAsync(text, end.Token);
-            }
+            await EventStreams.SendAsync(context, page.Reader, end.Token);
         }
-        catch (OperationCanceledException)
+        catch (Exception closed) when (closed is OperationCanceledException or WebSocketException)
         {
             // The page is closed, or the dashboard is stopping.
         }

@@ -6,4 +6,7 @@ namespace AkkaRaft.Node.Dashboard;
 internal sealed class ControlException(string message, int status = StatusCodes.Status409Conflict) : Exception(message)
 {
     public int Status => status;
+
+    /// <summary>The line of the chronicle that already has this refusal, if it is that of a proposal.</summary>
+    public long? Line { get; init; }
 }

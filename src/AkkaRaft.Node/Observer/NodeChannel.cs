@@ -7,14 +7,12 @@ namespace AkkaRaft.Node.Observer;
 /// <summary>The dashboard's end of the pipe to a node. Only the current user can open it. A restarted node reconnects.</summary>
 internal sealed class NodeChannel : IAsyncDisposable
 {
-    /// <summary>Limits the queue for a paused node. The oldest orders can be dropped, because each has the full desired state.</summary>
-    private const int MaxOrders = 100;
+    /// <summary>Limits the queue for a paused node. A full queue loses no state: each order gets the latest as it leaves.</summary>
+    private const int MaxOrders = 200;
 
     private readonly string _name = $"akkaraft-{Guid.NewGuid():N}";
     private readonly NamedPipeServerStream _pipe;
-    private readonly Channel<NodeOrder> _orders = Channel.CreateBounded<NodeOrder>(
-        new BoundedChannelOptions(MaxOrders) { FullMode = BoundedChannelFullMode.DropOldest });
-
+    private readonly Channel<NodeOrder> _orders = Channel.CreateBounded<NodeOrder>(MaxOrders);
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
@@ -30,7 +28,9 @@ internal sealed class NodeChannel : IAsyncDisposable
     /// <summary>The desired state, which is sent to the node whenever it connects.</summary>
     public NodeOrder State { get; set; } = NodeOrder.Normal;
 
-    public void Send(NodeOrder order) => _orders.Writer.TryWrite(order);
+    /// <summary>Sends the state, with a step or a proposal. Returns false if the node has too many orders to read.</summary>
+    public bool TrySend(bool steps = false, ProposedValue? propose = null) =>
+        _orders.Writer.TryWrite(State with { Steps = steps, Propose = propose });
 
     public async ValueTask DisposeAsync()
     {
@@ -77,6 +77,15 @@ internal sealed class NodeChannel : IAsyncDisposable
         }
     }
 
+    private async ValueTask<NodeOrder> NextOrderAsync(CancellationToken cancellation)
+    {
+        var order = await _orders.Reader.ReadAsync(cancellation);
+        var state = State;
+
+        // A step would stop a clock that has been started again meanwhile.
+        return state with { Steps = order.Steps && state.Speed == 0, Propose = order.Propose };
+    }
+
     private async Task RunAsync(Action<ObservedNode> received)
     {
         while (!_stop.IsCancellationRequested)
@@ -89,8 +98,8 @@ internal sealed class NodeChannel : IAsyncDisposable
                     // Discard orders meant for the previous process.
                 }
 
-                Send(State);
-                await ExchangeAsync<ObservedNode, NodeOrder>(_pipe, received, _orders.Reader.ReadAsync, _stop.Token);
+                TrySend();
+                await ExchangeAsync<ObservedNode, NodeOrder>(_pipe, received, NextOrderAsync, _stop.Token);
                 _pipe.Disconnect();
             }
             catch (Exception end) when (end is OperationCanceledException or IOException or UnauthorizedAccessException)
@@ -100,20 +109,3 @@ internal sealed class NodeChannel : IAsyncDisposable
         }
     }
 }
-
-/// <summary>
-/// An order from the dashboard to a node: the full desired state, plus an optional one-time action. <c>Speed</c> scales protocol time, the
-/// clock that drives Raft's timers: 1 is real time, 0 is paused.
-/// </summary>
-internal sealed record NodeOrder(bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null)
-{
-    /// <summary>How far a step advances protocol time: about the transit time of one message.</summary>
-    public const double StepMilliseconds = 40;
-
-    public const double StepSpeed = 0.1;
-
-    public static readonly NodeOrder Normal = new(Watched: false, CutOff: [], Speed: 1);
-}
-
-/// <summary>A write that was entered on the dashboard.</summary>
-internal sealed record ProposedValue(string Key, string Value);

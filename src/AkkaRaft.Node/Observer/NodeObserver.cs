@@ -1,14 +1,14 @@
-using System.Collections.Immutable;
 using System.IO.Pipes;
+using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Server;
-using Google.Protobuf;
 
 namespace AkkaRaft.Node.Observer;
 
@@ -16,25 +16,39 @@ namespace AkkaRaft.Node.Observer;
 /// The node's end of the dashboard pipe. It reports the server's state and applies the dashboard's orders. When the pipe closes, it
 /// restores all cut links and normal speed.
 /// </summary>
-internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : IAsyncDisposable
+internal sealed class NodeObserver : IAsyncDisposable
 {
     public const string PipeKey = $"akkaraft.{NodeSettings.DashboardKey}.pipe";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Without an open page, the dashboard only keeps its history. News for that is reported at once.</summary>
+    private static readonly TimeSpan UnwatchedInterval = TimeSpan.FromMilliseconds(500);
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly LocalStore _store = LocalStore.Of(system);
-    private readonly SlowNetwork _network = new(system, settings.Protocol);
-    private readonly ServerViewer _viewer = new(system, settings);
+    private readonly LocalStore _store;
+    private readonly SlowNetwork _network;
+    private readonly ServerViewer _viewer;
+    private readonly ProposalRelay _proposals;
+    private readonly ActorSelection _raft;
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly SemaphoreSlim _wake = new(0);
+    private readonly TaskCompletionSource _hasOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Channel<bool> _news = Channel.CreateBounded<bool>(1);
     private readonly CancellationTokenSource _stop = new();
-    private readonly ActorSelection _raft = system.ActorSelection("/user/raft");
-    private ImmutableList<string> _outcomes = [];
     private NodeOrder? _reportedOrder;
-    private IReadOnlyList<EntryView> _reportedLog = [];
+    private LogView? _reportedLog;
     private AccessView? _reportedAccess;
     private Task _running = Task.CompletedTask;
+
+    private NodeObserver(ActorSystem system, RaftSettings settings)
+    {
+        _store = LocalStore.Of(system);
+        _network = new SlowNetwork(system, settings.Protocol);
+        _viewer = new ServerViewer(system, settings, _network);
+        _proposals = new ProposalRelay(system, settings, Wake);
+        _raft = system.ActorSelection("/user/raft");
+    }
 
     public static async Task<NamedPipeClientStream?> ConnectAsync(Config config)
     {
@@ -64,11 +78,11 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     {
         var observer = new NodeObserver(system, settings);
         observer._running = observer.RunAsync(pipe);
-        await Task.WhenAny(observer._wake.WaitAsync(), observer._running);
+        await Task.WhenAny(observer._hasOrder.Task, observer._running);
         return observer;
     }
 
-    public ServerHooks Hooks => new() { Interceptor = _network };
+    public ServerHooks Hooks => new() { Interceptor = _network, OnStep = OnStep };
 
     public void Watch() => _started.SetResult();
 
@@ -95,40 +109,44 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         {
             await Task.Delay(Interval, _stop.Token);
         }
+
+        Wake();
     }
+
+    private void Wake() => _news.Writer.TryWrite(true);
 
     private void Obey(NodeOrder order)
     {
         _network.Obey(order);
         if (order.Propose is { } proposed)
         {
-            _ = ProposeAsync(proposed);
+            _ = _proposals.ProposeAsync(proposed);
         }
 
-        _wake.Release();
+        _hasOrder.TrySetResult();
+        Wake();
     }
 
-    /// <summary>Proposes a write and reports the outcome. No timeout is needed, because the server always replies.</summary>
-    private async Task ProposeAsync(ProposedValue proposed)
+    private void OnStep(RaftInput input, IReadOnlyList<RaftEffect> effects)
     {
-        await Task.WhenAll(_started.Task, _store.WhenAttached);
-        var put = new PutRequest { Key = ByteString.CopyFromUtf8(proposed.Key), Value = ByteString.CopyFromUtf8(proposed.Value) };
-        var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new StoreRequest(put)), Timeout.InfiniteTimeSpan);
-        var outcome = reply switch
+        _proposals.OnStep(input, effects);
+        for (var i = 0; i < effects.Count; i++)
         {
-            Raft.Committed { Result: StoreResponse { Body: StoreError error } } => $"The store refused the write: {error.Text}.",
-            Raft.Committed committed => $"{proposed.Key} = {proposed.Value} is committed at index {committed.Index}.",
-            Raft.Rejected rejected => rejected.Message,
-            Raft.Indeterminate doubt => doubt.Message,
-            _ => $"{reply}",
-        };
-        ImmutableInterlocked.Update(ref _outcomes, outcomes => outcomes.Add(outcome));
-        _wake.Release();
+            if (effects[i] is RoleChanged)
+            {
+                Wake();
+            }
+        }
     }
 
     /// <summary>Returns null if nothing has changed since the last report, or if the node has no state yet.</summary>
     private AccessView? ChangedAccess(bool hasCaughtUp)
     {
+        if (!_store.WhenAttached.IsCompleted)
+        {
+            return null;
+        }
+
         var auth = _store.ReadAuthStatus();
         var access = new AccessView(auth.History, auth.Revision, hasCaughtUp, auth.IsEnabled);
         return auth.History == 0 || access == _reportedAccess ? null : access;
@@ -136,38 +154,34 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
 
     private async ValueTask<ObservedNode> NextViewAsync(Task caughtUp, CancellationToken cancellation)
     {
-        await Task.WhenAll(_started.Task, _store.WhenAttached).WaitAsync(cancellation);
-        while (true)
-        {
-            await _wake.WaitAsync(Interval, cancellation);
-            var view = _network.Order.Watched ? await ViewAsync(cancellation) : null;
-
-            // Read the authentication state after the log, so that outdated permissions never expose new entries.
-            var access = ChangedAccess(caughtUp.IsCompletedSuccessfully);
-            _reportedAccess = access ?? _reportedAccess;
-            if (view is not null || access is not null)
-            {
-                return (view ?? new ObservedNode(null, null, [], [])) with { Access = access };
-            }
-        }
-    }
-
-    private async Task<ObservedNode> ViewAsync(CancellationToken cancellation)
-    {
+        await _started.Task.WaitAsync(cancellation);
+        await WaitForNewsAsync(cancellation);
         var order = _network.Order;
-        var (server, log) = await _viewer.ViewAsync(_network, cancellation);
+        var view = await _viewer.ViewAsync(order, cancellation);
+
+        // Read the authentication state after the log, so that outdated permissions never expose new entries.
+        var access = ChangedAccess(caughtUp.IsCompletedSuccessfully);
+        _reportedAccess = access ?? _reportedAccess;
 
         // After a new order, the log is sent again: a page may have just connected.
-        var isReported = ReferenceEquals(order, _reportedOrder) && log.SequenceEqual(_reportedLog);
-        var sendsLog = server is not null && !isReported;
+        var isReported = ReferenceEquals(order, _reportedOrder) && view.Log?.IsSameAs(_reportedLog) == true;
         _reportedOrder = order;
-        _reportedLog = log;
-        var outcomes = Interlocked.Exchange(ref _outcomes, []);
-        return new ObservedNode(server, sendsLog ? log : null, _network.DrainSent(), outcomes);
+        _reportedLog = view.Log;
+        return view with
+        {
+            Log = isReported ? null : view.Log,
+            Sent = _network.DrainSent(),
+            Proposals = [.. _proposals.DrainReports(), .. view.Proposals],
+            Access = access,
+        };
+    }
+
+    private async Task WaitForNewsAsync(CancellationToken cancellation)
+    {
+        using var due = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        due.CancelAfter(_network.Order.Watched ? Interval : UnwatchedInterval);
+        Task news = _news.Reader.ReadAsync(due.Token).AsTask();
+        await news.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
     }
 }
-
-/// <summary>A report to the dashboard. <c>Server</c> is null if the server did not respond; <c>Log</c> is null if unchanged.</summary>
-internal sealed record ObservedNode(
-    ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes,
-    AccessView? Access = null);

@@ -1,115 +1,118 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
-using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Server;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Observer;
 
-/// <summary>Reads the server's state and the end of its log, and describes them for the dashboard.</summary>
-internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
+/// <summary>Reads the server's state and the end of its log for the dashboard.</summary>
+internal sealed class ServerViewer(ActorSystem system, RaftSettings settings, SlowNetwork network)
 {
     // Enough entries to fill the dashboard on the widest screen.
     private const int ShownEntries = 80;
 
-    private const int MaxCharacters = 60;
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
+    private readonly ActorSelection _raft = system.ActorSelection("/user/raft");
     private readonly ActorSelection _server = system.ActorSelection("/user/raft/server");
-    private readonly PayloadCodec _codec = new(system, settings.AllowJsonPayloads);
-    private readonly TimeSpan _electionTimeout = settings.Protocol.ElectionTimeoutMax;
-    private readonly ConditionalWeakTable<LogEntry, EntryView> _views = new();
+    private readonly EntryViews _entries = new(new PayloadCodec(system, settings.AllowJsonPayloads));
 
-    public async Task<(ServerView? Server, List<EntryView> Log)> ViewAsync(SlowNetwork network, CancellationToken cancellation)
+    public async Task<ObservedNode> ViewAsync(NodeOrder order, CancellationToken cancellation)
+    {
+        var report = new ObservedNode(Environment.ProcessId);
+        if (await AskAsync<Reading>(_server, new ReadCore(server => Read(server, order)), cancellation) is not { } read)
+        {
+            // The server is recovering, busy, or down after a failure.
+            var down = (await StatusAsync(cancellation))?.DownReason;
+            return report with { DownReason = down == HealthProbes.Starting ? null : down };
+        }
+
+        return report with
+        {
+            Server = read.Server.Problem is null ? read.Server : await ExplainAsync(read.Server, cancellation),
+            Log = order.Watched ? new LogView(read.Entries.ConvertAll(_entries.Of), read.Server.Commit, read.Discarded) : null,
+            Proposals = read.Outcomes.ConvertAll(WithCaveat),
+        };
+    }
+
+    private static List<string> Names(IEnumerable<ServerId> servers) => [.. servers.Select(server => server.Value)];
+
+    /// <summary>Returns null if no answer comes in time. The dashboard shows that.</summary>
+    private static async Task<T?> AskAsync<T>(ActorSelection actor, object request, CancellationToken cancellation)
+        where T : class
     {
         try
         {
-            var request = new ReadCore(server => Read(server, network));
-            var (view, entries) = await _server.Ask<(ServerView, List<LogEntry>)>(request, Timeout, cancellation);
-            return (view, entries.ConvertAll(entry => _views.GetValue(entry, ViewOf)));
+            return await actor.Ask<object>(request, Timeout, cancellation) as T;
         }
         catch (AskTimeoutException)
         {
-            // The server is recovering, or waiting to restart after a failure.
-            return (null, []);
+            return null;
         }
     }
 
-    private (ServerView, List<LogEntry>) Read(ProtocolView server, SlowNetwork network)
+    private static string? ProblemOf(ProtocolView server) => server switch
+    {
+        { History: 0 } => "has no cluster yet",
+        { UnhealthyReasons: not (UnhealthyReasons.None or UnhealthyReasons.Removed) } => "is unhealthy",
+        _ => null,
+    };
+
+    private static List<LogEntry> LastEntries(ProtocolView server)
     {
         var first = Math.Max(server.LastIncludedIndex.Value, server.LastLogIndex.Value - ShownEntries) + 1;
-        var entries = Enumerable.Range(0, ShownEntries).Select(i => server.EntryAt(new LogIndex(first + i))).OfType<LogEntry>();
-        var untilElection = server.ElectionDeadline - network.Scheduler.HighResMonotonicClock;
+        return [.. Enumerable.Range(0, ShownEntries).Select(i => server.EntryAt(new LogIndex(first + i))).OfType<LogEntry>()];
+    }
+
+    private async Task<RaftStatus?> StatusAsync(CancellationToken cancellation) =>
+        (await AskAsync<Raft.StatusReply>(_raft, new Raft.Status(), cancellation))?.Status;
+
+    /// <summary>Replaces a problem by the words that the command <c>status</c> has for it.</summary>
+    private async Task<ServerView> ExplainAsync(ServerView server, CancellationToken cancellation) => await StatusAsync(cancellation) switch
+    {
+        { Formation: { } formation } status => server with { Problem = FormationText.Of(status.Server, formation, status.Members) },
+        { Problems: var all } when all.FirstOrDefault(problem => problem.MakesUnhealthy) is { } problem =>
+            server with { Problem = $"{server.Problem}: {problem.Description}" },
+        _ => server,
+    };
+
+    /// <summary>A log shows that a write is committed, but not what the store has answered.</summary>
+    private ProposalReport WithCaveat(ProposalReport report) =>
+        report.Outcome == Outcome.Committed && LocalStore.Of(system).Status().IsOutOfSpace
+            ? report with { Detail = "The store is out of space, so it may have refused the write." }
+            : report;
+
+    /// <summary>This runs in the server's actor, so it leaves the description of entries to the caller.</summary>
+    private Reading Read(ProtocolView server, NodeOrder order)
+    {
+        var members = server.Configuration;
         var view = new ServerView(
-            server.Role.ToString(), server.CurrentTerm.Value, server.Leader?.Value, server.VotedFor?.Value,
-            server.LastLogIndex.Value, server.CommitIndex.Value, [.. server.Configuration.Voters.Select(voter => voter.Value)],
-            untilElection.TotalMilliseconds, _electionTimeout.TotalMilliseconds, network.Transit.TotalMilliseconds);
-        return (view, entries.ToList());
-    }
-
-    private EntryView ViewOf(LogEntry entry)
-    {
-        var text = TextOf(entry.Payload);
-        return new EntryView(entry.Index.Value, entry.Term.Value, text.Length <= MaxCharacters ? text : $"{text[..(MaxCharacters - 1)]}…");
-    }
-
-    private string TextOf(EntryPayload payload) => payload switch
-    {
-        NoOp => "no-op",
-        ConfigurationChange => "members",
-        OpenSession or CloseSession => "session",
-        TimeEntry => "time",
-        CompareStates => "compare",
-        DigestEntry digest => $"digest {digest.Compared}",
-        Resync => "resync",
-        FireTimer => "timer",
-        HandlerChange change => $"handler {change.Handler}",
-        SkipEntry { Error: not null } failed => $"fail {failed.Skipped}",
-        SkipEntry skip => $"skip {skip.Skipped}",
-        ActivateVersion activate => $"version {activate.Version}",
-        SessionCommand command => TextOf(command.Command),
-        Command command => TextOf(command),
-        _ => payload.GetType().Name,
-    };
-
-    private string TextOf(Command command)
-    {
-        try
+            server.Role, server.CurrentTerm.Value, server.Leader?.Value, server.LastLogIndex.Value, server.LastLogTerm.Value,
+            Names(members.Voters))
         {
-            return Describe(_codec.Decode(command.SerializerId, command.Manifest, command.Data));
-        }
-        catch (SerializationException)
-        {
-            // A command from a newer version of the store. The state machine reports the error.
-            return "unknown";
-        }
+            History = server.History,
+            VotedFor = server.VotedFor?.Value,
+            Commit = server.CommitIndex.Value,
+            OutgoingVoters = Names(members.OutgoingVoters),
+            Learners = Names(members.Learners),
+            WithoutData = Names(server.MembersWithoutData),
+            WaitsFor = server.GuardAllowsCampaign ? [] : Names(server.AwaitedVoters.Union(server.UnheardWitnesses)),
+            Problem = ProblemOf(server),
+            UntilElection = (server.ElectionDeadline - network.Scheduler.HighResMonotonicClock).TotalMilliseconds,
+            ElectionTimeout = settings.Protocol.ElectionTimeoutMax.TotalMilliseconds,
+            Transit = network.Transit.TotalMilliseconds,
+        };
+        var outcomes =
+            from awaited in order.Awaited
+            let outcome = ProposalRelay.OutcomeOf(awaited, server)
+            where outcome is not null
+            select new ProposalReport(awaited.Id, outcome.Value, Index: awaited.Index);
+        return new Reading(view, order.Watched ? LastEntries(server) : [], server.LastIncludedIndex.Value, [.. outcomes]);
     }
 
-    private static string Describe(object command) => command switch
-    {
-        StoreRequest request => Describe(request.Body),
-        PutRequest put => $"{ValueBytes.Of(put.Key)} = {ValueBytes.Of(put.Value)}",
-        DeleteRangeRequest delete => $"delete {ValueBytes.Of(delete.Key)}{(delete.RangeEnd.IsEmpty ? "" : "…")}",
-        TxnRequest { Success: [var only] } txn when ((object?)only.RequestPut ?? only.RequestDeleteRange) is { } write =>
-            Describe(write) + (txn.Compare.Count > 0 ? "?" : ""),
-        TxnRequest => "transaction",
-        GrantLease or KeepLeaseAlive or RevokeLease => "lease",
-        PublishMember => "address",
-        _ => command.GetType().Name,
-    };
+    private sealed record Reading(ServerView Server, List<LogEntry> Entries, long Discarded, List<ProposalReport> Outcomes);
 }
-
-/// <summary>Durations are in milliseconds of protocol time. On a leader, UntilElection is the time left to reach a quorum.</summary>
-internal sealed record ServerView(
-    string Role, long Term, string? Leader, string? VotedFor, long LastIndex, long Commit, IReadOnlyList<string> Voters,
-    double UntilElection, double ElectionTimeout, double Transit);
-
-/// <summary>A log entry as the dashboard shows it.</summary>
-internal sealed record EntryView(long Index, long Term, string Text);

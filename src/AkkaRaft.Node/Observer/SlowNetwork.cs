@@ -26,9 +26,18 @@ internal sealed class SlowNetwork(ActorSystem system, ProtocolOptions protocol) 
 
     public void Obey(NodeOrder order)
     {
+        var before = _order;
         _order = order;
-        TimeSpan? step = order.Steps ? TimeSpan.FromMilliseconds(NodeOrder.StepMilliseconds) : null;
-        _scheduler.Run(order.Steps ? NodeOrder.StepSpeed : order.Speed, step);
+
+        // Other orders must not cut a step short.
+        if (order.Steps)
+        {
+            _scheduler.Run(NodeOrder.StepSpeed, TimeSpan.FromMilliseconds(NodeOrder.StepMilliseconds));
+        }
+        else if (order.Speed != before.Speed)
+        {
+            _scheduler.Run(order.Speed, lasting: null);
+        }
     }
 
     public IReadOnlyCollection<SentView> DrainSent() => Interlocked.Exchange(ref _sent, ImmutableHashSet<SentView>.Empty);

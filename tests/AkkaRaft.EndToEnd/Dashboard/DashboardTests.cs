@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Net.WebSockets;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
@@ -13,70 +14,132 @@ namespace AkkaRaft.EndToEnd.Dashboard;
 /// <summary>The dashboard, in a browser. Each test leaves all three nodes running, and all links healed.</summary>
 public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassFixture<DashboardFixture>
 {
-    private static readonly string[] Nodes = ["node1", "node2", "node3"];
+    private static readonly string[] Nodes = DashboardCluster.Nodes;
 
-    private ILocator Headline => dashboard.Page.Locator("#headline");
+    private DashboardTab Tab => dashboard.Tab;
 
     [FactWith(SystemPackage.Chromium)]
     [Trait("Lane", "ci")]
     public async Task A_killed_leader_is_replaced_and_catches_up_after_a_restart()
     {
-        var first = await AwaitLeaderAsync(3);
-        await ProposeAsync("colour", "blue");
+        var first = await Tab.AwaitLeaderAsync();
+        await Tab.ProposeAsync("colour", "blue");
         await AssertInLogsAsync("colour = blue", Nodes);
+        await Tab.AssertOutcomeAsync("colour = blue", "committed");
 
-        await ClickAsync($"Kill {first}");
-        await Expect(RowOf(first)).ToContainTextAsync("was killed");
-        var second = await AwaitLeaderAsync(2);
+        await Tab.ClickAsync($"Kill {first}");
+        await Expect(Tab.StateOf(first)).ToHaveTextAsync("was killed");
+        var second = await Tab.AwaitLeaderAsync(answering: 2);
         Assert.NotEqual(first, second);
-        await ProposeAsync("colour", "green");
-        await AssertInLogsAsync("colour = green", [.. Nodes.Except([first])]);
-        await Expect(EntriesOf(first, "colour = green")).ToHaveCountAsync(0);
+        await Tab.ProposeAsync("colour", "green");
+        await AssertInLogsAsync("colour = green", DashboardTab.Others(first));
+        await Expect(Tab.EntriesOf(first, "colour = green")).ToHaveCountAsync(0);
 
-        await ClickAsync($"Start {first}");
+        await Tab.ClickAsync($"Start {first}");
         await AssertInLogsAsync("colour = green", Nodes);
-        await AwaitLeaderAsync(3);
+        await Tab.AwaitLeaderAsync();
     }
 
     [FactWith(SystemPackage.Chromium)]
     [Trait("Lane", "nightly-dashboard")]
     public async Task An_isolated_leader_is_replaced_and_follows_the_new_one_when_its_links_heal()
     {
-        var first = await AwaitLeaderAsync(3);
-        string[] links = [.. Nodes.Except([first]).Select(other => string.Join(" and ", new[] { first, other }.Order()))];
-        foreach (var link in links)
-        {
-            await ClickAsync($"Cut link between {link}");
-        }
+        var first = await Tab.AwaitLeaderAsync();
 
-        await Expect(Headline).Not.ToContainTextAsync($"{first} leads");
-        var second = await AwaitLeaderAsync(3);
-        await Expect(RowOf(first)).Not.ToContainTextAsync($"follows {second}");
-        foreach (var link in links)
-        {
-            await ClickAsync($"Heal link between {link}");
-        }
+        await Tab.ChangeLinksAsync("Cut", first, DashboardTab.Others(first));
 
-        await Expect(RowOf(first)).ToContainTextAsync(LeadsOrFollows());
-        await Expect(dashboard.Page.Locator(".link.cut")).ToHaveCountAsync(0);
+        await Expect(Tab.Headline).ToContainTextAsync($"3 of 3 servers answer, but {first} is cut off from the leader.");
+        await Expect(Tab.StateOf(first)).Not.ToContainTextAsync("follows");
+        await Tab.ChangeLinksAsync("Heal", first, DashboardTab.Others(first));
+        await Expect(Tab.StateOf(first)).ToHaveTextAsync(LeadsOrFollows());
+        await Expect(Tab.Page.Locator(".link.cut")).ToHaveCountAsync(0);
     }
 
     [FactWith(SystemPackage.Chromium)]
     [Trait("Lane", "nightly-dashboard")]
-    public async Task With_time_paused_a_proposal_is_committed_step_by_step()
+    public async Task With_time_paused_a_proposal_times_out_and_is_then_committed_step_by_step()
     {
-        var leader = await AwaitLeaderAsync(3);
-        await dashboard.Page.GetByLabel("not at all").CheckAsync();
+        var leader = await Tab.AwaitLeaderAsync();
+        await Tab.StopTimeAsync();
         try
         {
             await AssertCommittedByStepsAsync(leader);
         }
         finally
         {
-            await dashboard.Page.GetByLabel("at full speed").CheckAsync();
+            await Tab.RunTimeAsync();
         }
 
         await AssertInLogsAsync("stepped = yes", Nodes);
+    }
+
+    [FactWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
+    public async Task Buttons_work_with_eight_tabs_open()
+    {
+        await Tab.AwaitLeaderAsync();
+        List<DashboardTab> tabs = [];
+        while (tabs.Count < 7)
+        {
+            tabs.Add(await dashboard.Cluster.OpenAsync());
+            await tabs[^1].AwaitLeaderAsync();
+        }
+
+        await tabs[^1].ProposeAsync("tabs", "eight");
+
+        foreach (var tab in tabs)
+        {
+            await tab.AssertOutcomeAsync("tabs = eight", "committed");
+            await tab.Page.CloseAsync();
+        }
+    }
+
+    [FactWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
+    public async Task An_entry_can_be_read_with_the_keyboard_and_the_legend_has_the_other_labels()
+    {
+        var leader = await Tab.AwaitLeaderAsync();
+        var value = string.Join(' ', Enumerable.Repeat("<b>long</b>", 20));
+        await Tab.ProposeAsync("read", value);
+        await Tab.AssertOutcomeAsync("read = ", "committed");
+
+        await Tab.RowOf(leader).Locator("button.entry", new LocatorLocatorOptions { HasText = "read = " }).PressAsync("Enter");
+
+        await Expect(Tab.Page.Locator("#entry")).ToHaveTextAsync(new Regex($@"^Entry \d+ of term \d+, committed: .*{value}"));
+        var labels = await Tab.Page.Locator("button.entry").AllTextContentsAsync();
+        var legend = (await Tab.Page.Locator(".kinds dt").AllTextContentsAsync()).SelectMany(terms => terms.Split(", "));
+        Assert.Empty(labels.Where(label => !label.Contains(" = ")).Except(legend));
+    }
+
+    [FactWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
+    public async Task A_wrong_order_leaves_time_running()
+    {
+        await Tab.AwaitLeaderAsync();
+
+        using var answer = await dashboard.Cluster.PostAsync("time", """{"speed": 0.5}""");
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Contains("""{"value": 0.1}""", await answer.Content.ReadAsStringAsync());
+        await Tab.Page.ReloadAsync();
+        await Tab.AwaitLeaderAsync();
+    }
+
+    [TheoryWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_the_dashboards_own_page_can_open_its_WebSocket(bool isOwn)
+    {
+        await Tab.AwaitLeaderAsync();
+        using var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true } };
+        socket.Options.SetRequestHeader("Origin", isOwn ? dashboard.Cluster.Address : "http://elsewhere.example");
+        var events = new UriBuilder(dashboard.Cluster.Address) { Scheme = "ws", Path = "events" }.Uri;
+
+        var refusal = await Record.ExceptionAsync(() => socket.ConnectAsync(events, CancellationToken.None));
+
+        Assert.Equal(isOwn, refusal is null);
+        Assert.Equal(isOwn ? HttpStatusCode.SwitchingProtocols : HttpStatusCode.Forbidden, socket.HttpStatusCode);
     }
 
     [TheoryWith(SystemPackage.Chromium)]
@@ -85,10 +148,10 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     [InlineData(ColorScheme.Dark)]
     public async Task Everybody_can_read_and_use_the_page(ColorScheme scheme)
     {
-        await AwaitLeaderAsync(3);
-        await dashboard.Page.EmulateMediaAsync(new PageEmulateMediaOptions { ColorScheme = scheme });
+        await Tab.AwaitLeaderAsync();
+        await Tab.Page.EmulateMediaAsync(new PageEmulateMediaOptions { ColorScheme = scheme });
 
-        var found = await dashboard.Page.RunAxe();
+        var found = await Tab.Page.RunAxe();
 
         Assert.True(
             found.Violations.Length == 0,
@@ -105,9 +168,9 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     [InlineData("Accept", "*/*", HttpStatusCode.Conflict)]
     public async Task A_page_of_another_site_cannot_change_the_cluster(string header, string value, HttpStatusCode expected)
     {
-        await AwaitLeaderAsync(3);
+        await Tab.AwaitLeaderAsync();
         using var http = new HttpClient();
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{dashboard.Address}/nodes/node1/start");
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{dashboard.Cluster.Address}/nodes/node1/start");
         request.Headers.TryAddWithoutValidation(header, value);
 
         using var answer = await http.SendAsync(request);
@@ -121,11 +184,11 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     [InlineData((2 << 20) + 1, HttpStatusCode.RequestEntityTooLarge)]
     public async Task The_body_of_an_action_has_a_limit(int bytes, HttpStatusCode expected)
     {
-        await AwaitLeaderAsync(3);
+        await Tab.AwaitLeaderAsync();
         using var http = new HttpClient { DefaultRequestHeaders = { ExpectContinue = true } };
         using var body = new ByteArrayContent(new byte[bytes]);
 
-        using var answer = await http.PostAsync($"{dashboard.Address}/nodes/node1/start", body);
+        using var answer = await http.PostAsync($"{dashboard.Cluster.Address}/nodes/node1/start", body);
 
         Assert.Equal(expected, answer.StatusCode);
     }
@@ -145,58 +208,37 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         Assert.False(Directory.Exists(Path.Combine(folder.Path, "node1")));
     }
 
-    /// <summary>Waits until the page names a leader, and shows that the given number of servers answer.</summary>
-    private async Task<string> AwaitLeaderAsync(int answering)
-    {
-        await Expect(Headline).ToHaveTextAsync(new Regex($@"^node\d leads in term \d+\. {answering} of 3 servers answer\.$"));
-        return (await Headline.TextContentAsync())!.Split(' ')[0];
-    }
-
-    private Task ClickAsync(string button) =>
-        dashboard.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = button, Exact = true }).ClickAsync();
-
-    private async Task ProposeAsync(string key, string value)
-    {
-        await dashboard.Page.GetByLabel("Key").FillAsync(key);
-        await dashboard.Page.GetByLabel("Value", new PageGetByLabelOptions { Exact = true }).FillAsync(value);
-        await ClickAsync("Propose");
-    }
-
     private async Task AssertCommittedByStepsAsync(string leader)
     {
-        await Expect(Headline).ToContainTextAsync("Time stands still.");
-        await ProposeAsync("stepped", "yes");
-        var entry = EntriesOf(leader, "stepped = yes");
+        await Tab.ProposeAsync("stepped", "yes");
+        var entry = Tab.EntriesOf(leader, "stepped = yes");
         await Expect(entry).ToHaveCountAsync(1);
+        await Tab.AssertOutcomeAsync("stepped = yes", "unknown");
         await Expect(entry).Not.ToHaveClassAsync(Committed());
 
         // The commit needs a round trip to the followers.
         var steps = 0;
         await Eventually.IsTrueAsync("the entry to be committed", async () =>
         {
-            await ClickAsync("Step");
+            await Tab.ClickAsync("Step");
             steps++;
             return Committed().IsMatch(await entry.GetAttributeAsync("class") ?? "");
         });
         Assert.True(steps > 1, "One step was enough for a message and its answer.");
+        await Tab.AssertOutcomeAsync("stepped = yes", "committed");
     }
 
-    private ILocator RowOf(string node) => dashboard.Page.Locator($".row:has(strong:text-is('{node}')) .who");
-
-    private ILocator EntriesOf(string node, string text) => dashboard.Page.Locator($"[aria-label^='Log of {node}']")
-        .GetByText(text, new LocatorGetByTextOptions { Exact = true }).Locator("..");
-
-    private async Task AssertInLogsAsync(string text, string[] nodes)
+    private async Task AssertInLogsAsync(string label, string[] nodes)
     {
         foreach (var node in nodes)
         {
-            await Expect(EntriesOf(node, text)).ToHaveClassAsync(Committed());
+            await Expect(Tab.EntriesOf(node, label)).ToHaveClassAsync(Committed());
         }
     }
 
     [GeneratedRegex(@"\bcommitted\b")]
     private static partial Regex Committed();
 
-    [GeneratedRegex("^node. ?(leads|follows)")]
+    [GeneratedRegex(@"^(leads|follows node\d) in term \d+$")]
     private static partial Regex LeadsOrFollows();
 }

@@ -1,101 +1,76 @@
-// Renders the cluster's event stream and posts the user's actions.
+// Renders the cluster's events and posts the user's actions. The dashboard's process decides what is true, and has the words for it.
 
+import { connect } from './connection.js';
+import { Happened } from './happened.js';
 import { Logs } from './logs.js';
 import { Ring } from './ring.js';
 import { ClusterTime } from './time.js';
-import { answers, headline, leaderOf, roleChange, stateChange } from './words.js';
 
-const silentAfter = 1500;
-const gone = 'The cluster does not answer: ./run-cluster.sh has exited or is still starting.';
-const mostLines = 60;
+const gone = 'The dashboard does not answer, so the state of the cluster is unknown.';
 const by = id => document.getElementById(id);
 const time = new ClusterTime();
-const nodes = new Map();
+const happened = new Happened(by('happened'));
+const form = by('proposal');
 let cluster;
-let isConnected = true;
 let ring;
 let logs;
 
-function tell(text, isError = false) {
-  const line = document.createElement('li');
-  const at = document.createElement('time');
-  at.textContent = new Date().toLocaleTimeString([], { hour12: false });
-  line.append(at, ` ${text}`);
-  line.classList.toggle('error', isError);
-  by('happened').prepend(line);
-  while (by('happened').children.length > mostLines) {
-    by('happened').lastChild.remove();
-  }
-}
+/** This page's last proposal, until it is committed. */
+let proposed;
 
-async function post(path, body = undefined) {
+const complain = text => happened.add({ text, isError: true });
+
+/** Returns the response, or undefined if there is none. */
+async function post(path, body = undefined, failure = gone) {
   try {
-    const answer = await fetch(path, { method: 'POST', body: body && JSON.stringify(body) });
-    if (!answer.ok) {
-      tell(await answer.text(), true);
+    const answer = await fetch(path, { method: 'POST', body });
+
+    // A refused proposal already has its line.
+    if (!answer.ok && !answer.headers.has('Proposal-Id')) {
+      complain(await answer.text());
     }
 
-    return answer.ok;
+    return answer;
   } catch {
-    tell(gone, true);
-    return false;
+    complain(failure);
+    return undefined;
   }
 }
 
-function show(node = undefined) {
-  const all = [...nodes.values()];
-  (node ? [node] : all).forEach(each => ring.update(each));
-  logs.update(all);
-  const words = isConnected ? headline(all, cluster.speed) : gone;
-  if (by('headline').textContent !== words) {
-    by('headline').textContent = words;
-    document.title = `${words.split(/[.:]/)[0]} · AkkaRaft`;
+function show(headline, nodes) {
+  nodes.forEach(node => ring.update(node));
+  logs.update(nodes);
+  if (by('headline').textContent !== headline) {
+    by('headline').textContent = headline;
+    document.title = `${headline.split(/[.:,]/)[0]} · AkkaRaft`;
   }
 }
 
 /** Another page or a script may have changed the speed. */
 function showSpeed() {
   document.querySelectorAll('input[name=speed]').forEach(input => {
-    input.checked = Number(input.value) === cluster.speed;
+    input.checked = Number(input.value) === cluster?.speed;
   });
 }
 
 function begin(first) {
   const names = first.nodes.map(node => node.name);
-  first.nodes.forEach(node => nodes.set(node.name, { ...node, seenAt: performance.now() }));
   ring = new Ring(by('ring'), names, time, (one, other, cut) => post(`links/${one}/${other}/${cut ? 'cut' : 'heal'}`));
-  logs = new Logs(by('logs'), names, first.canPause, (name, action) => post(`nodes/${name}/${action}`));
-  by('proposal').elements.node.append(...names.map(name => new Option(name, name)));
+  logs = new Logs(by('logs'), by('entry'), names, first.canPause, (name, action) => post(`nodes/${name}/${action}`));
+  form.elements.node.append(...names.map(name => new Option(name, name)));
+  happened.maxLines = first.limits.lines;
 }
 
 function onCluster(next) {
   const before = cluster;
   cluster = next;
-  isConnected = true;
   if (!before) {
     begin(next);
-  } else if (next.nodes.map(node => node.name).join() !== [...nodes.keys()].join()) {
+  } else if (next.nodes.length !== before.nodes.length) {
     location.reload();
     return;
   }
 
-  for (const { name, state, lastOutput } of next.nodes) {
-    const node = nodes.get(name);
-    if (node.state !== state) {
-      const was = node.state;
-      Object.assign(node, { state, lastOutput, seenAt: performance.now(), isSilent: false });
-      if (was === 'killed' || was === 'ended') {
-        node.server = undefined;
-      }
-
-      tell(stateChange(node, was), state === 'ended');
-    }
-  }
-
-  const key = link => link.join(' and ');
-  const [cutBefore, cutNow] = [(before?.cut ?? []).map(key), next.cut.map(key)];
-  cutNow.filter(link => !cutBefore.includes(link)).forEach(link => tell(`The link between ${link} is cut.`));
-  cutBefore.filter(link => !cutNow.includes(link)).forEach(link => tell(`The link between ${link} is healed.`));
   if (next.speed !== (before?.speed ?? 1)) {
     time.run(next.speed);
     ring.clear();
@@ -103,66 +78,93 @@ function onCluster(next) {
 
   showSpeed();
   ring.updateLinks(next.cut);
-  show();
+  show(next.headline, next.nodes);
 }
 
-function onNode({ name, view }) {
-  const node = nodes.get(name);
-  Object.assign(node, { seenAt: performance.now(), isSilent: false });
-  view.outcomes.forEach(outcome => tell(outcome));
-  if (view.server) {
-    const before = node.server;
-    Object.assign(node, { server: view.server, log: view.log ?? node.log });
-    const words = answers(node) && roleChange(node, before);
-    if (words) {
-      tell(words);
+function onNode({ name, untilElection, electionTimeout, transit, sent }) {
+  ring.setTimer(name, untilElection, electionTimeout);
+  const runs = to => cluster.nodes.some(node => node.name === to && node.state === 'running');
+  sent.forEach(message => ring.send(name, message, transit, runs(message.to)));
+}
+
+function onLost() {
+  if (!cluster) {
+    by('headline').textContent = gone;
+    return;
+  }
+
+  const [headline, role, description] = cluster.isStopping
+    ? ['The cluster has stopped.', 'stopped', 'has stopped']
+    : [gone, 'unknown', 'is in an unknown state'];
+  ring.clear();
+  show(headline, cluster.nodes.map(node => ({ ...node, state: 'unknown', role, description, lag: null })));
+}
+
+/** Counts the value up for the next proposal. After any other outcome it stays, so that a retry sends the same. */
+function countUpIfCommitted() {
+  if (proposed && happened.outcomeOf(proposed.id) === 'committed') {
+    const { value } = form.elements;
+    if (value.value === proposed.value && /^(0|[1-9]\d{0,8})$/.test(value.value)) {
+      value.value = Number(value.value) + 1;
     }
 
-    view.sent.forEach(message => ring.send(name, message, view.server.transit, answers(nodes.get(message.to) ?? {})));
-  }
-
-  show(node);
-}
-
-function lookForSilence() {
-  for (const node of nodes.values()) {
-    if (node.state === 'running' && !node.isSilent && performance.now() - node.seenAt > silentAfter) {
-      node.isSilent = true;
-      show(node);
-    }
+    proposed = undefined;
   }
 }
 
-const events = new EventSource('events');
-events.addEventListener('cluster', event => onCluster(JSON.parse(event.data)));
-events.addEventListener('node', event => onNode(JSON.parse(event.data)));
-events.addEventListener('step', event => {
-  const { speed, milliseconds } = JSON.parse(event.data);
-  time.run(speed, milliseconds);
-});
-events.addEventListener('error', () => {
-  isConnected = false;
-  if (events.readyState === EventSource.CLOSED && cluster) {
-    // The dashboard refused to reconnect. A reload clears the page and shows why.
-    location.reload();
-  } else if (cluster) {
-    show();
+async function propose() {
+  const { key, value, node } = form.elements;
+  const write = { key: key.value, value: value.value };
+  const body = JSON.stringify(write);
+  const name = write.key.length > 40 ? `${write.key.slice(0, 40)}…` : write.key;
+  if (new Blob([body]).size > cluster.limits.bodyBytes) {
+    happened.add({ text: `Rejected: the write of ${name}. ${cluster.limits.tooLarge}`, isError: true, outcome: 'rejected' });
+    return;
   }
-});
-setInterval(lookForSilence, 250);
+
+  const failure = `Unknown: the write of ${name}. The dashboard does not answer.`;
+  const answer = await post(`nodes/${node.value || cluster.preferred}/proposals`, body, failure);
+  if (answer?.ok) {
+    proposed = { id: answer.headers.get('Proposal-Id'), value: write.value };
+    countUpIfCommitted();
+  }
+}
+
+const handlers = {
+  // All of the state follows, possibly that of a new cluster.
+  connected: () => {
+    happened.clear();
+    logs?.clear();
+    proposed = undefined;
+  },
+  cluster: onCluster,
+  node: onNode,
+  log: log => logs.setLog(log),
+  step: ({ speed, milliseconds }) => time.run(speed, milliseconds),
+  happened: line => {
+    happened.add(line);
+    countUpIfCommitted();
+  },
+};
+connect((event, data) => handlers[event]?.(data), onLost);
 
 by('time').addEventListener('change', async event => {
-  if (!await post('time', { value: Number(event.target.value) })) {
+  if (!(await post('time', JSON.stringify({ value: Number(event.target.value) })))?.ok) {
     showSpeed();
   }
 });
 by('step').addEventListener('click', () => post('time/step'));
-by('proposal').addEventListener('submit', async event => {
+form.addEventListener('submit', event => {
   event.preventDefault();
-  const { key, value, node } = event.target.elements;
-  const all = [...nodes.values()];
-  const asked = node.value || (leaderOf(all) ?? all.find(answers) ?? all[0]).name;
-  if (await post(`nodes/${asked}/proposals`, { key: key.value, value: value.value }) && /^\d{1,9}$/.test(value.value)) {
-    value.value = Number(value.value) + 1;
+  if (cluster) {
+    propose();
+  }
+});
+
+// The fields are text areas, because an input would turn a pasted line break into a space. Enter still submits.
+form.addEventListener('keydown', event => {
+  if (event.key === 'Enter' && !event.shiftKey && !event.isComposing && event.target.matches('textarea')) {
+    event.preventDefault();
+    form.requestSubmit();
   }
 });

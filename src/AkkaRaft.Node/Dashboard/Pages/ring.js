@@ -1,7 +1,5 @@
 // Draws the servers on a ring, their links, and the messages in flight.
 
-import { answers, roleOf } from './words.js';
-
 const radius = 49;
 const margin = radius + 12;
 const flightAtFullSpeed = 350;
@@ -62,14 +60,16 @@ export class Ring {
   }
 
   update(node) {
-    const { group, role, term } = this.#servers.get(node.name);
-    const shown = answers(node);
-    role.textContent = roleOf(node);
-    term.textContent = node.server ? `term ${node.server.term}` : '';
-    group.setAttribute('class', `server ${shown ? `term-${node.server.term % 8} ${node.server.role}` : 'away'}`);
-    this.#servers.get(node.name).wait = shown && node.server.role !== 'Leader'
-      ? { until: this.#time.now + node.server.untilElection, whole: node.server.electionTimeout }
-      : undefined;
+    const server = this.#servers.get(node.name);
+    const isShown = node.state === 'running' && node.role !== 'removed';
+    server.role.textContent = node.role;
+    server.term.textContent = node.term == null ? '' : `term ${node.term}`;
+    server.group.setAttribute('class', `server ${isShown ? `term-${node.term % 8}` : 'away'}${node.role === 'leader' ? ' leader' : ''}`);
+    server.campaigns = ['follower', 'pre-candidate', 'candidate'].includes(node.role);
+  }
+
+  setTimer(name, untilElection, electionTimeout) {
+    this.#servers.get(name).wait = { until: this.#time.now + untilElection, whole: electionTimeout };
   }
 
   updateLinks(cut) {
@@ -125,7 +125,9 @@ export class Ring {
     button.style.left = `${((a.x + (b.x - a.x) * part) / size.width) * 100}%`;
     button.style.top = `${((a.y + (b.y - a.y) * part) / size.height) * 100}%`;
     const link = { line, button, isCut: false, names: `${one} and ${other}` };
-    button.addEventListener('click', () => toggleLink(one, other, !link.isCut));
+
+    // The first click of a double click has changed what the button does.
+    button.addEventListener('click', event => event.detail > 1 || toggleLink(one, other, !link.isCut));
     element.append(button);
     this.#links.set(`${one} ${other}`, link);
   }
@@ -143,8 +145,8 @@ export class Ring {
 
   #draw() {
     const now = this.#time.now;
-    for (const { arc, wait } of this.#servers.values()) {
-      const left = wait ? Math.max(0, Math.min(1, (wait.until - now) / wait.whole)) * 100 : 0;
+    for (const { arc, wait, campaigns } of this.#servers.values()) {
+      const left = wait && campaigns ? Math.max(0, Math.min(1, (wait.until - now) / wait.whole)) * 100 : 0;
       arc.setAttribute('stroke-dasharray', `${left} 200`);
     }
 
