@@ -22,6 +22,8 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
 
     public Uri Dashboard { get; } = new($"http://127.0.0.1:{Ports.Free(1)[0]}");
 
+    public int Id => _process!.Id;
+
     public string Folder => _folder.Path;
 
     public ConcurrentQueue<string> Lines { get; } = new();
