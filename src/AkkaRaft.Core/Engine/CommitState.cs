@@ -64,6 +64,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         state.Require(index <= state.Log.LastIndex, $"entry {index} cannot be committed: it is beyond the end of the log");
+        state.Narrator?.Commits(index);
         var decisions = state.Skips.Between(CommitIndex, index);
         for (var i = 0; i < decisions.Count; i++)
         {
@@ -148,6 +149,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             state.Checks.OnReplaced();
         }
 
+        state.Narrator?.CommitsSnapshot(ApplyBase);
         CommitIndex = LogIndex.Max(CommitIndex, ApplyBase);
         LastOutcome = LogIndex.Max(LastOutcome, ApplyBase);
 

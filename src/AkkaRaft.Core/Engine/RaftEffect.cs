@@ -150,3 +150,33 @@ internal sealed record FormationChanged(FormationStatus Status) : RaftEffect;
 
 /// <summary>Report a server with the same cluster id but another history. The two servers reject each other's messages.</summary>
 internal sealed record OtherHistoryFound(HistoryFound Other) : RaftEffect;
+
+// For people who watch. Only a server with a Narrator emits these, and it decides exactly as one without.
+
+/// <summary>Report a decision and its reason.</summary>
+/// <param name="Term">The server's term at the time.</param>
+/// <param name="Kind">What the decision is about.</param>
+/// <param name="Text">A sentence whose subject is the server, without that subject. It may quote any name that a peer has sent.</param>
+internal sealed record Explanation(Term Term, ExplanationKind Kind, string Text) : RaftEffect;
+
+internal enum ExplanationKind
+{
+    /// <summary>A candidate asks for votes.</summary>
+    Campaign,
+
+    /// <summary>A candidate counts an answer.</summary>
+    Tally,
+
+    /// <summary>A voter grants, refuses or ignores a request.</summary>
+    Vote,
+
+    /// <summary>An append is rejected or dropped, a leader backs up, or a log is truncated.</summary>
+    Replication,
+}
+
+/// <summary>Report that the commit index has advanced to <c>Last</c>. The range is data, so that a busy server can join reports.</summary>
+internal sealed record CommitAdvanced(Term Term, LogIndex First, LogIndex Last, string Reason) : RaftEffect
+{
+    /// <inheritdoc cref="Explanation.Text" />
+    public string Text => $"commits {Narrator.Entries(First, Last)}: {Reason}";
+}

@@ -37,10 +37,11 @@ internal sealed class RaftServer
     /// <param name="incarnation">The data directory's id. It must be durable.</param>
     /// <param name="newHistory">The history id to use if this server founds the cluster; larger than any earlier one.</param>
     /// <param name="stateMachine">The state machine's code and settings. Without it, every exception halts the state machine.</param>
+    /// <param name="explains">Whether to explain decisions with the effects of a <see cref="Narrator"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of range.</exception>
     public RaftServer(
         ServerId id, IEnumerable<ServerId> members, PersistentState state, ProtocolOptions options, ulong seed, long incarnation = 0,
-        long newHistory = 0, StateMachineProfile? stateMachine = null)
+        long newHistory = 0, StateMachineProfile? stateMachine = null, bool explains = false)
     {
         options.Check();
         state.Complete();
@@ -50,6 +51,7 @@ internal sealed class RaftServer
         var firstReadContext = (long)(random.Next() >> 2);
         var identity = new ServerIdentity(id, incarnation, newHistory);
         _state = new ServerState(identity, options, stateMachine ?? new StateMachineProfile(), state, random);
+        _state.Narrator = explains ? new Narrator(_state) : null;
         _snapshots = new LogCompactor(_state, state);
         _state.TrimLogTo(_snapshots.MemoryBase());
         _receiver = new SnapshotReceiver(_state, _snapshots);
@@ -87,7 +89,12 @@ internal sealed class RaftServer
         _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
         if (_state.Stop.Ignores(input))
         {
-            return [];
+            if (input is MessageReceived ignored)
+            {
+                _state.Narrator?.Ignores(ignored.Message, VoteRefusal.Stopping);
+            }
+
+            return _state.DrainEffects();
         }
 
         _state.Health.Observe();
@@ -117,7 +124,13 @@ internal sealed class RaftServer
     private void OnMessage(MessageReceived received)
     {
         var message = received.Message;
-        if (!IsOfThisCluster(received) || !TermRule.Passes(message, Role, _state, this))
+        if (!IsOfThisCluster(received))
+        {
+            _state.Narrator?.Ignores(message, VoteRefusal.OtherCluster);
+            return;
+        }
+
+        if (!TermRule.Passes(message, Role, _state, this))
         {
             return;
         }
@@ -469,6 +482,7 @@ internal sealed class RaftServer
             _state.EmitFirst(newRole);
         }
 
+        _state.PutTallyFirst();
         return _state.DrainEffects();
     }
 

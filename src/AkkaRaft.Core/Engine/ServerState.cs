@@ -94,6 +94,9 @@ internal sealed class ServerState
 
     public RestartGuard Guard { get; }
 
+    /// <summary>Null unless somebody watches. Call it with <c>?.</c>, which then does not even evaluate the arguments.</summary>
+    public Narrator? Narrator { get; set; }
+
     /// <summary>Whether the state may be kept in a snapshot: it has not failed, and no digest has put it in doubt.</summary>
     public bool HasSoundState => Failures.Current is null && !Checks.DoubtsState;
 
@@ -187,6 +190,16 @@ internal sealed class ServerState
     public void Emit(RaftEffect effect) => (_effects ??= []).Add(effect);
 
     public void EmitFirst(RaftEffect effect) => (_effects ??= []).Insert(0, effect);
+
+    /// <summary>Moves a candidate's tally to the front, because it is the cause of the step's other effects, such as a new role.</summary>
+    public void PutTallyFirst()
+    {
+        if (Narrator is not null && _effects?.Find(effect => effect is Explanation { Kind: ExplanationKind.Tally }) is { } tally)
+        {
+            _effects.Remove(tally);
+            EmitFirst(tally);
+        }
+    }
 
     public IReadOnlyList<RaftEffect> DrainEffects()
     {

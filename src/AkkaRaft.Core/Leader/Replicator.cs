@@ -68,7 +68,9 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
         // A follower that has matched before may be dropping entries as backpressure. Then the heartbeats must pace the attempts.
         var isBackingUp = peer.State == ProgressState.Probe;
         var upTo = LogIndex.Min(reply.ConflictIndex, reply.RejectedIndex.Previous);
+        var formerNext = peer.NextIndex;
         peer.Probe(state.Log.LastIndexWithTermAtMost(reply.ConflictTerm, upTo) ?? LogIndex.Zero, progress.NextSequence());
+        state.Narrator?.BacksUp(reply, formerNext, peer.NextIndex);
         SendEntries(peer);
 
         // If the probe is still due, its entry is too large for one.

@@ -25,6 +25,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     {
         _isTransfer = isTransfer;
         AwaitOutcome();
+        State.Narrator?.RequestsVotes(isPreVote);
         var term = State.CurrentTerm;
         var log = State.Log;
         foreach (var voter in State.OtherVoters)
@@ -165,6 +166,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     private VoteResult Count(Dictionary<ServerId, bool> votes, ServerId from, bool granted)
     {
         votes[from] = granted || votes.GetValueOrDefault(from);
-        return Quorum.Tally(State.Configuration, votes);
+        var result = Quorum.Tally(State.Configuration, votes);
+        State.Narrator?.CountsVote(from, isPreVote: votes == _preVotes, votes, result);
+        return result;
     }
 }

@@ -85,12 +85,14 @@ internal sealed class FollowerState(
         // Not in figure 2: backpressure. The leader sends the request again.
         if (!HasRoomFor(request))
         {
+            State.Narrator?.DropsEntries(request, State.Writes.DiskIsFull ? "its disk is full" : "its state machine is too far behind");
             return;
         }
 
         // Not in figure 2: a server that stops only applies what it has.
         if (IsStoppingBefore(request))
         {
+            State.Narrator?.DropsEntries(request, "it is stopping");
             AdvanceCommitIndex(request with { Entries = [] });
             return;
         }
@@ -121,6 +123,7 @@ internal sealed class FollowerState(
 
         if (entries[held].Index <= State.Log.LastIndex)
         {
+            State.Narrator?.Truncates(entries[held]);
             State.CutFrom(entries[held].Index);
         }
 
@@ -165,6 +168,7 @@ internal sealed class FollowerState(
 
     private void RejectAppend(AppendEntries request)
     {
+        State.Narrator?.RejectsAppend(request);
         var conflict = State.Log.LastIndexWithTermAtMost(request.PrevLogTerm, request.PrevLogIndex) ?? State.Log.LastIncludedIndex;
         State.Post(new AppendEntriesReply(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, Success: false, MatchIndex: LogIndex.Zero,

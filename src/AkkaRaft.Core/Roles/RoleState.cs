@@ -77,29 +77,60 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     /// <remarks><see cref="TermRule"/> has already adopted a later term, which clears the vote.</remarks>
     private void OnRequestVote(RequestVote request)
     {
-        // Rule 1: refuse a candidate of an earlier term.
-        if (request.Term < State.CurrentTerm)
-        {
-            ReplyWhenDurable(request, granted: false);
-            return;
-        }
-
-        // Rule 2: grant the vote if it is free or already the candidate's, and if the candidate's log is at least as up-to-date as ours.
-        // Not in figure 2: once a term has a leader, no other candidate can win it, so the vote is no longer free.
-        var isFree = State.Term.VotedFor is null && State.Term.Leader is null;
-        var granted = (isFree || State.Term.VotedFor == request.From)
-            && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
-            && State.MayVoteAs(request.ToIncarnation)   // Not in figure 2: a server that has lost its disk, or its end, must not vote.
-            && State.Guard.Allows(request.From, request.Term, request.LastLogIndex, request.LastLogTerm);
-        if (granted)
+        var refusal = WhyNotVote(request);
+        State.Narrator?.Answers(request, refusal);
+        if (refusal is null)
         {
             GrantVote(request.From);
         }
 
-        ReplyWhenDurable(request, granted);
+        ReplyWhenDurable(request, granted: refusal is null);
 
         // Not in figure 2: a learner that blocks an election must campaign itself.
-        NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
+        if (refusal != VoteRefusal.StaleTerm)
+        {
+            NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
+        }
+    }
+
+    private VoteRefusal? WhyNotVote(RequestVote request)
+    {
+        // Rule 1: refuse a candidate of an earlier term.
+        if (request.Term < State.CurrentTerm)
+        {
+            return VoteRefusal.StaleTerm;
+        }
+
+        // Rule 2: grant the vote if it is free or already the candidate's, and if the candidate's log is at least as up-to-date as ours.
+        if (State.Term.VotedFor is { } chosen && chosen != request.From)
+        {
+            return VoteRefusal.AlreadyVoted;
+        }
+
+        // Not in figure 2: once a term has a leader, no other candidate can win it, so the vote is no longer free.
+        if (State.Term.VotedFor is null && State.Term.Leader is not null)
+        {
+            return VoteRefusal.TermHasLeader;
+        }
+
+        return WhyNotElect(request.From, request.Term, request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
+    }
+
+    /// <summary>The conditions that a vote and a pre-vote share.</summary>
+    private VoteRefusal? WhyNotElect(ServerId candidate, Term term, LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
+    {
+        if (!IsUpToDate(lastLogIndex, lastLogTerm))
+        {
+            return VoteRefusal.OlderLog;
+        }
+
+        // Not in figure 2: a server that has lost its disk, or its end, must not vote.
+        if (!State.MayVoteAs(incarnation))
+        {
+            return VoteRefusal.NotAVoter;
+        }
+
+        return State.Guard.Allows(candidate, term, lastLogIndex, lastLogTerm) ? null : VoteRefusal.RestartGuard;
     }
 
     /// <summary>The election restriction: a candidate's log must be at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
@@ -131,19 +162,29 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     private void ReplyWhenDurable(RequestVote request, bool granted) =>
         State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted) { Clock = State.Machine.ClockToSend });
 
-    /// <summary>Whether to ignore a candidate, without adopting its term (dissertation, section 4.2.3).</summary>
+    /// <summary>Returns why to ignore a candidate without adopting its term, or null (dissertation, section 4.2.3).</summary>
     /// <remarks>
     /// A later term deposes the leader, even if its candidate cannot win. Suppose that s3 was removed, and gets no heartbeats. It would
     /// start one election after another, and each would interrupt the cluster. So with check-quorum, a server ignores candidates while it
     /// has a live leader, unless that leader has asked for the election.
     /// </remarks>
-    public bool IsDisruptive(RequestVote request) =>
-        request.Term > State.CurrentTerm && !request.LeadershipTransfer && State.Options.CheckQuorum
-        && (HasLiveLeader || State.MustHonorLease);
+    public VoteRefusal? WhyIgnore(RequestVote request) =>
+        request.Term > State.CurrentTerm && !request.LeadershipTransfer && State.Options.CheckQuorum ? WhyKeepLeader() : null;
+
+    private VoteRefusal? WhyKeepLeader()
+    {
+        if (HasLiveLeader)
+        {
+            return VoteRefusal.LiveLeader;
+        }
+
+        return State.MustHonorLease ? VoteRefusal.Lease : null;
+    }
 
     /// <summary>Tells a deposed leader the current term, so that it steps down (Raft paper, section 5.1).</summary>
     protected void RejectFormerLeader(RaftMessage request)
     {
+        State.Narrator?.RejectsFormerLeader(request);
         var term = State.CurrentTerm;
         var none = LogIndex.Zero;
         State.Post(request is InstallSnapshot
@@ -177,13 +218,9 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     /// <summary>Answers a pre-vote without changing the term or the vote (dissertation, section 9.6).</summary>
     private void OnPreVote(PreVote request)
     {
-        var couldVote = request.Term >= State.CurrentTerm
-            && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
-            && !State.Writes.HasStalled
-            && !State.IsWritingVote
-            && State.MayVoteAs(request.ToIncarnation)
-            && State.Guard.Allows(request.From, request.Term.Next, request.LastLogIndex, request.LastLogTerm);
-        var granted = couldVote && !HasLiveLeader && !State.MustHonorLease;
+        var refusal = WhyNotPreVote(request);
+        var granted = refusal is null;
+        State.Narrator?.Answers(request, refusal);
         State.Post(new PreVoteReply(State.Id, request.From, State.CurrentTerm, request.Term, granted)
         {
             ReceiverWasRemoved = WasRemoved(request),
@@ -194,6 +231,31 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         }
 
         NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
+    }
+
+    private VoteRefusal? WhyNotPreVote(PreVote request)
+    {
+        if (request.Term < State.CurrentTerm)
+        {
+            return VoteRefusal.StaleTerm;
+        }
+
+        if (WhyKeepLeader() is { } reason)
+        {
+            return reason;
+        }
+
+        if (State.Writes.HasStalled)
+        {
+            return VoteRefusal.StalledJournal;
+        }
+
+        if (State.IsWritingVote)
+        {
+            return VoteRefusal.WritingVote;
+        }
+
+        return WhyNotElect(request.From, request.Term.Next, request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
     }
 
     /// <summary>

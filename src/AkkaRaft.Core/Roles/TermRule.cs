@@ -15,8 +15,9 @@ internal static class TermRule
             return true;
         }
 
-        if (message is RequestVote request && role.IsDisruptive(request))
+        if (message is RequestVote request && role.WhyIgnore(request) is { } reason)
         {
+            state.Narrator?.Ignores(request, reason);
             return false;
         }
 

@@ -119,6 +119,7 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
         }
         else
         {
+            state.Narrator?.DiscardsLog(snapshot);
             state.Log.Reset(index, snapshot.LastIncludedTerm);
             state.Skips.CutFrom(LogIndex.Zero);
             state.Digests.CutFrom(LogIndex.Zero);

@@ -12,9 +12,10 @@ internal sealed class Scene
     private long _issued;
 
     public Scene(PersistentState disk, ProtocolOptions? options = null, ClusterConfiguration? members = null, long incarnation = 0,
-        long newHistory = 0, StateMachineProfile? stateMachine = null, Started? started = null)
+        long newHistory = 0, StateMachineProfile? stateMachine = null, Started? started = null, bool explains = false)
     {
-        Core = new RaftServer(S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory, stateMachine);
+        Core = new RaftServer(
+            S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory, stateMachine, explains);
         Opening = Step(started is null ? new Started(Now) : started with { Now = Now });
     }
 
