@@ -6,6 +6,7 @@ using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -27,6 +28,19 @@ public sealed partial class RegionSettingsTests
         Assert.InRange(group.Protocol.SnapshotBytes, 2 * MiB * 3 / 4, 2 * MiB);
         Assert.Equal(8192 / 4, group.Protocol.SnapshotCatchUpEntries);
         Assert.Contains(cluster.Log, line => line.Contains("max-event-backlog = 8MiB, event-retention = 2MiB"));
+    }
+
+    [Fact]
+    public async Task At_the_level_Debug_the_votes_and_commits_name_their_group()
+    {
+        await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka.loglevel = DEBUG" };
+
+        await cluster.StartAsync(1, 2, 3);
+
+        foreach (var words in new[] { "grants .* its vote", "commits entr" })
+        {
+            await Eventually.IsTrueAsync(words, () => cluster.Log.Any(line => Regex.IsMatch(line, $@"^wallets-1/\S+ term \d+: {words}")));
+        }
     }
 
     [Theory]

@@ -20,6 +20,9 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
 
     private ClusterConfiguration? _members;
 
+    /// <summary>Akka fixes a logger's level when it creates the logger.</summary>
+    public bool IsDebugEnabled => _log.IsDebugEnabled;
+
     public void Starting(Term term, LogIndex last, ServerId? votedFor, SnapshotMetadata? snapshot) => Info(
         term,
         "recovered from its journal: last index {Index}, voted for {VotedFor}, {Snapshot}",
@@ -47,6 +50,9 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         Warning(term, "could not delete snapshots that are no longer needed: {Why}", why);
 
     public void RoleChanged(RaftRole role, Term term, ServerId? leader) => Info(term, "is {Role}, leader {Leader}", role, NameOf(leader));
+
+    /// <summary>Only <see cref="DecisionLog"/> calls this, which limits the rate.</summary>
+    public void Decided(Term term, string decision) => _log.Debug(Prefix + "{Decision}", WithPrefix(term, [decision]));
 
     public void Overloaded(Term term) =>
         Warning(term, "is overloaded: requests arrive faster than it can serve them, so some are rejected");

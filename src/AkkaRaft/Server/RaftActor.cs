@@ -39,10 +39,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         _setup = setup;
         _availability = availability;
         _replica = setup.Replica;
+        var logger = new RaftServerLogger(BoundedLog.For(Context), settings, setup.RoutineLogLevel);
         _server = new ServerContext(Context, settings.ServerId, Timers)
         {
             Scheduler = setup.Hooks.SchedulerOf(Context.System),
-            Logger = new RaftServerLogger(BoundedLog.For(Context), settings, setup.RoutineLogLevel),
+            Logger = logger,
+            Decisions = logger.IsDebugEnabled ? new DecisionLog(logger, Context.System.Scheduler) : null,
             Commands = setup.CommandsAt(Context.System, Context.Parent),
             Diagnostics = new ServerDiagnostics(setup.Metrics, settings.Protocol.MaxWriteStall) { Certificates = setup.Certificates },
         };
@@ -332,6 +334,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         _parts.Requests.Flush();
         _parts.Start.UpdateDirectory();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
+        _server.LogHeldCommit();
         _parts.Problems.UpdateAvailability();
         _parts.StateMachine.EndRestIfNeeded();
         _parts.Status.PublishMetricsIfDue();
@@ -409,6 +412,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
                 break;
             case OtherHistoryFound found:
                 _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.Protocol.History);
+                break;
+            case Explanation explanation:
+                _server.Decisions?.Add(explanation);
+                break;
+            case CommitAdvanced commit:
+                _server.Decisions?.Add(commit);
                 break;
             default:
                 throw new InvariantViolationException($"RaftActor has no handler for the effect {effect.GetType().Name}.");
@@ -543,6 +552,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         _setup.Hooks.Status?.Server = null;
         _parts.Timers.CancelAll();
         _parts.Leadership.End();
+        _server.Decisions?.WriteHeldCommit();
         _server.Diagnostics.Dispose();
         base.PostStop();
     }

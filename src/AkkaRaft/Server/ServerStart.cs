@@ -343,7 +343,8 @@ internal sealed class ServerStart(
         var run = setup.Hooks.NewId();
         var founderIds = founders.Select(member => member.Id);
         Protocol = new RaftServer(
-            settings.ServerId, founderIds, state, options, setup.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark));
+            settings.ServerId, founderIds, state, options, setup.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark),
+            explains: server.Decisions is not null || setup.Hooks.WantsExplanations);
         server.Open(Protocol.View);
         peers.StartCheck = new StartCheck(settings.ServerId, run, onDisk, isNew)
         {

@@ -5,6 +5,9 @@ using Akka.Remote;
 using Akka.TestKit;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace AkkaRaft.Tests.Hosting;
 
@@ -35,6 +38,27 @@ public sealed class HostLogTests : IAsyncLifetime
         await Eventually.IsTrueAsync("Akka's warning", () => first.Warnings.Any(line => line.Contains($"[{AddressOf(2)}]")));
         await Eventually.IsTrueAsync("the server's warning", () => first.Warnings.Any(line => line.Contains("node2 has not responded")));
         Assert.DoesNotContain(first.Printed, line => line.Contains("EndpointDisassociatedException"));
+    }
+
+    [Fact]
+    public async Task With_both_levels_at_Debug_a_host_logs_votes_and_commits_without_the_debug_lines_of_Akka()
+    {
+        var host = await _hosts.StartAsync(
+            0,
+            akka => akka
+                .WithRaftLogging()
+                .AddHocon("akka.loglevel = DEBUG", HoconAddMode.Prepend)
+                .WithRaft(_ => new Tally(new Step(1)), raft =>
+                {
+                    raft.ServerId = "node0";
+                    raft.AddMembers([$"node0=127.0.0.1:{_hosts.PortOf(0)}"]);
+                    raft.UseFileJournal(_hosts.PathOf(raft.ServerId));
+                }),
+            services => services.AddLogging(logging => logging.AddFilter("AkkaRaft", LogLevel.Debug)));
+
+        await host.PrintsAsync("node0 term 1: commits entry 1: stored on a majority");
+        Assert.Contains(host.Printed, line => line.Contains("node0 term 1: counts its own vote: 1 of 1 in favor, a majority"));
+        Assert.DoesNotContain(host.Printed, line => line.Contains("Starting prune timer"));
     }
 
     [Fact]

@@ -168,10 +168,23 @@ internal sealed class PeerTransport(
 
         if (!reception.IsInput)
         {
+            ExplainUnansweredVote(peerMessage.Message);
             HoldOrReleaseVote(peerMessage, reception, sender);
         }
 
         return reception.IsInput;
+    }
+
+    /// <summary>The protocol does not see a request that the start check stops, so it cannot explain the silence.</summary>
+    private void ExplainUnansweredVote(RaftMessage message)
+    {
+        if (message is RequestVote or PreVote)
+        {
+            server.Decisions?.Add(new Explanation(
+                server.CurrentTerm,
+                ExplanationKind.Vote,
+                $"does not answer {message.From}'s {message.GetType().Name} yet: it first checks that neither has lost data"));
+        }
     }
 
     /// <summary>Bans the directory, because the peer with the proof may be down at the next start. A region's node bans its own.</summary>

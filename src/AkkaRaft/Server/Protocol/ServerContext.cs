@@ -31,6 +31,9 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
 
     public required RaftServerLogger Logger { get; init; }
 
+    /// <summary>Null unless the log level is Debug.</summary>
+    public required DecisionLog? Decisions { get; init; }
+
     public required ServerDiagnostics Diagnostics { get; init; }
 
     public required OperatorCommands Commands { get; init; }
@@ -62,7 +65,19 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     {
         RoleSince = Now;
         Diagnostics.RoleChanged(changed);
+        Decisions?.WriteHeldCommit();
         Logger.RoleChanged(changed.Role, changed.Term, changed.Leader);
+    }
+
+    /// <summary>Call this after each step. A region's group that has fallen asleep may take no further one.</summary>
+    public void LogHeldCommit()
+    {
+        if (Decisions is not null && Protocol.IsAsleep)
+        {
+            Decisions.WriteHeldCommit();
+        }
+
+        Decisions?.WriteHeldCommitIfDue();
     }
 
     /// <summary>Sends the server a message later. It replaces a timer with the same key.</summary>

@@ -28,6 +28,9 @@ internal sealed record ServerHooks
     /// <summary>Sees each step of the protocol, before its effects are carried out.</summary>
     public Action<RaftInput, IReadOnlyList<RaftEffect>>? OnStep { get; init; }
 
+    /// <summary>Whether <see cref="OnStep"/> sees the effects of the protocol's <see cref="Narrator"/> at any log level.</summary>
+    public bool WantsExplanations { get; init; }
+
     public StatusSources? Status { get; init; }
 
     public IScheduler SchedulerOf(ActorSystem system) => Interceptor?.Scheduler ?? system.Scheduler;
