@@ -12,16 +12,16 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// What has happened in a test's cluster: messages and their faults, requests and results, election timeouts, changes of role, applied
-/// commands, published events, exceptions, snapshots and crashes. It keeps the last 100,000 events. Times are in virtual seconds, and a
-/// message has the time of sending.
+/// What has happened in a test's cluster: messages and their faults, requests and results, election timeouts, changes of role, the
+/// reasons for votes and rejected appends, overwritten entries, commits, applied commands, published events, exceptions, snapshots and
+/// crashes. It keeps the last 100,000 events. Times are in virtual seconds, and a message has the time of sending.
 /// </summary>
 public sealed class ClusterTrace
 {
     internal const string Heading = "The last events, without the heartbeats that arrived:";
 
     private const int MaxEvents = 100_000;
-    private const int ShownByDefault = 40;
+    private const int ShownByDefault = 50;
 
     private readonly Lock _lock = new();
     private readonly Queue<TraceEvent> _events = [];
@@ -84,9 +84,13 @@ public sealed class ClusterTrace
             Add(server.Value, null, input, Topic.Raft);
         }
 
-        foreach (var changed in effects.OfType<RoleChanged>())
+        // A candidate's requests and tallies would only repeat the messages.
+        foreach (var effect in effects)
         {
-            Add(server.Value, null, changed, TopicOf(changed.Role == RaftRole.Leader));
+            if (effect is RoleChanged or CommitAdvanced or Explanation { Kind: ExplanationKind.Vote or ExplanationKind.Replication })
+            {
+                Add(server.Value, null, effect, TopicOf(effect is RoleChanged { Role: RaftRole.Leader }));
+            }
         }
     }
 

@@ -70,6 +70,7 @@ internal sealed class TestServer
             Seed = () => seed,
             NewId = () => ids.NextInt64(1, SessionLimits.HighestId),
             OnStep = (input, effects) => _trace.OnStep(Id, input, effects),
+            WantsExplanations = true,
             Status = _sources,
             Observer = Record,
         };

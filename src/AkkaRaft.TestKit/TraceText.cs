@@ -81,8 +81,7 @@ internal sealed class TraceText(PayloadCodec codec)
             ? $"rejected: {reason}: {Shortened(detail ?? "")}"
             : $"rejected: {reason}";
 
-    private static string Range(IReadOnlyList<LogEntry> entries) =>
-        entries.Count == 1 ? $"entry {entries[0].Index}" : $"entries {entries[0].Index} to {entries[^1].Index}";
+    private static string Range(IReadOnlyList<LogEntry> entries) => Narrator.Entries(entries[0].Index, entries[^1].Index);
 
     private static string DescribePeerMessage(RaftMessage message) => message switch
     {
@@ -166,6 +165,8 @@ internal sealed class TraceText(PayloadCodec codec)
         TimerElapsed => "election timeout",
         RoleChanged { Role: RaftRole.Follower, Leader: { } leader } changed => $"follows {leader} in term {changed.Term}",
         RoleChanged changed => $"{changed.Role} in term {changed.Term}",
+        Explanation explanation => explanation.Text,
+        CommitAdvanced commit => commit.Text,
         SnapshotTaken taken => $"takes a snapshot at entry {taken.Snapshot.LastIncludedIndex}",
         SnapshotReceived received => $"installs a snapshot at entry {received.Snapshot.LastIncludedIndex}",
         EntryApplied(var applied, var timer, var result) =>

@@ -7,8 +7,8 @@ public enum TraceView
     All,
 
     /// <summary>
-    /// Commands, queries, results, events and exceptions, and new leaders and crashes. It leaves out Raft's own messages, and shows an
-    /// entry only on the first server that applies it.
+    /// Commands, queries, results, events and exceptions, and new leaders and crashes. It leaves out Raft's own messages and
+    /// decisions, and shows an entry only on the first server that applies it.
     /// </summary>
     Application,
 }

@@ -25,6 +25,22 @@ public sealed class TraceTests() : RaftTestKit(seed: 5, config: "akka.test.singl
     }
 
     [Fact]
+    public async Task The_trace_shows_commits_and_overwritten_entries_but_not_in_the_applications_view()
+    {
+        var old = await AwaitLeader();
+        await AwaitConvergence();
+        Network.Isolate(old);
+        Propose(old, "lost");
+        var next = await AwaitLeader(except: old);
+        Network.Heal();
+        await AwaitConvergence();
+
+        Assert.Matches($"{next} +commits entry 2: stored on a majority", Network.Trace.ToText());
+        Assert.Matches($@"Note over {old}: [\d.]+ truncates entry 2 \(term 1\): {next}'s entry 2 \(term 2\)", Network.Trace.ToMermaid());
+        Assert.DoesNotMatch("commits|truncates|grants", Network.Trace.ToText(view: TraceView.Application));
+    }
+
+    [Fact]
     public async Task A_command_is_shortened_and_cannot_break_the_diagram()
     {
         await AwaitAnswer(Propose(await AwaitLeader(), $"a;b\n#<c>{new string('x', 1000)}"));
