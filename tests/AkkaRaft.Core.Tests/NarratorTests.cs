@@ -28,8 +28,8 @@ public sealed class NarratorTests
     [Fact]
     public void A_server_that_has_voted_refuses_all_but_its_candidate()
     {
-        Says(Server(vote: S3).Receive(Vote(term: 2)), "refuses s2 its vote: it has already voted for s3");
-        Says(Server(vote: S1).Receive(Vote(term: 2)), "refuses s2 its vote: it has already voted for itself");
+        Says(Server(vote: S3).Receive(Vote(term: 2)), "refuses s2 its vote: s1 has already voted for s3");
+        Says(Server(vote: S1).Receive(Vote(term: 2)), "refuses s2 its vote: s1 has already voted for itself");
         Says(Server(vote: S2).Receive(Vote(term: 2)), $"grants s2 its vote: {UpToDate}");
     }
 
@@ -51,7 +51,7 @@ public sealed class NarratorTests
     [Fact]
     public void A_follower_with_a_live_leader_refuses_a_pre_vote_and_ignores_a_candidate()
     {
-        const string why = "it has recently heard from the leader s3";
+        const string why = "s1 has recently heard from the leader s3";
 
         Says(FollowerOfS3().Receive(PreVote()), $"refuses s2 a pre-vote: {why}");
         Says(FollowerOfS3().Receive(Vote(term: 3)), $"ignores s2's RequestVote of term 3: {why}");
@@ -63,7 +63,7 @@ public sealed class NarratorTests
         var scene = Leader();
         scene.Accept(S3, match: 4);
 
-        Says(scene.Receive(PreVote(term: 3)), "refuses s2 a pre-vote: it is the leader, and has recently heard from a majority");
+        Says(scene.Receive(PreVote(term: 3)), "refuses s2 a pre-vote: s1 is the leader, and has recently heard from a majority");
     }
 
     [Fact]
@@ -78,28 +78,28 @@ public sealed class NarratorTests
     [Fact]
     public void A_server_without_data_is_not_a_voter() => Says(
         new Scene(new PersistentState(), explains: true).Receive(Vote(term: 3)),
-        "refuses s2 its vote: it has no data, so it is not a voter");
+        "refuses s2 its vote: s1 has no data, so it is not a voter");
 
     [Fact]
     public void A_server_with_another_data_directory_is_not_a_voter() => Says(
         Server().Receive(Vote(term: 3) with { ToIncarnation = 7 }),
-        "refuses s2 its vote: it is not a voter, because the list of members names another data directory for it");
+        "refuses s2 its vote: s1 is not a voter, because the list of members names another data directory for it");
 
     [Fact]
     public void A_restarted_server_names_its_guard() => Says(
         new Scene(Disk(Members(3), term: 2), started: new Started(default) { IsRestart = true }, explains: true).Receive(Vote(term: 3)),
-        "refuses s2 its vote: it has restarted, and cannot rule out that another member has a later log or term");
+        "refuses s2 its vote: s1 has restarted, and cannot rule out that another member has a later log or term");
 
     [Fact]
     public void A_pre_vote_is_refused_for_a_slow_write_and_then_for_a_stalled_journal()
     {
         var scene = Server();
         scene.Receive(Vote(term: 3) with { From = S3 });
-        Says(scene.Receive(PreVote(term: 3)), "refuses s2 a pre-vote: it is still writing its vote in the current term");
+        Says(scene.Receive(PreVote(term: 3)), "refuses s2 a pre-vote: s1 is still writing its vote in the current term");
 
         scene.Pass(Settings.MaxWriteStall.TotalMilliseconds);
 
-        Says(scene.Receive(PreVote(term: 3)), "refuses s2 a pre-vote: its journal has stalled");
+        Says(scene.Receive(PreVote(term: 3)), "refuses s2 a pre-vote: s1's journal has stalled");
     }
 
     [Fact]
@@ -119,18 +119,18 @@ public sealed class NarratorTests
         var scene = Server();
         scene.Step(new Stopping(scene.Now));
 
-        Says(scene.Receive(PreVote()), "ignores s2's PreVote of term 2: it is stopping");
+        Says(scene.Receive(PreVote()), "ignores s2's PreVote of term 2: s1 is stopping");
     }
 
     [Fact]
     public void A_candidate_counts_each_answer_before_it_takes_its_new_role()
     {
         var scene = Server();
-        Says(scene.ElectionTimeout(), "asks s2, s3 for pre-votes: its log ends at entry 3 (term 2)");
+        Says(scene.ElectionTimeout(), "asks s2, s3 for pre-votes: its own log ends at entry 3 (term 2)");
         Says(
             scene.Receive(new PreVoteReply(S2, S1, T(2), T(2), Granted: true)),
             "counts s2's pre-vote: 2 of 3 in favor, a majority",
-            "asks s2, s3 for votes: its log ends at entry 3 (term 2)");
+            "asks s2, s3 for votes: its own log ends at entry 3 (term 2)");
         Says(scene.DiskCatchesUp(), "counts its own vote: 1 of 3 in favor, not yet a majority");
         Says(
             scene.Receive(new RequestVoteReply(S3, S1, T(3), Granted: false)),
@@ -174,7 +174,7 @@ public sealed class NarratorTests
         Says(scene.Receive(scene.Append(S2, 3, 2, Nothing, term: 1)), "rejects s2's heartbeat: term 1 is stale");
         Says(
             scene.Receive(scene.Append(S3, 5, 2, Nothing)),
-            "rejects s3's heartbeat after entry 5 (term 2): its log ends at entry 3 (term 2)");
+            "rejects s3's heartbeat after entry 5 (term 2): its own log ends at entry 3 (term 2)");
         Says(
             scene.Receive(scene.Append(S3, 3, 3, LogFrom(4, 3), term: 3)),
             "rejects s3's AppendEntries after entry 3 (term 3): its own entry 3 has term 2");
@@ -186,7 +186,7 @@ public sealed class NarratorTests
         var scene = Server();
         scene.DiskIsFull();
 
-        Says(scene.Receive(scene.Append(S3, 3, 2, LogFrom(4, 2, 2))), "drops s3's entries 4 to 5: its disk is full");
+        Says(scene.Receive(scene.Append(S3, 3, 2, LogFrom(4, 2, 2))), "drops s3's entries 4 to 5: its own disk is full");
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal sealed class Narrator(ServerState state)
         if (state.OtherVoters.Any())
         {
             var what = isPreVote ? "pre-votes" : "votes";
-            Say(ExplanationKind.Campaign, $"asks {string.Join(", ", state.OtherVoters)} for {what}: its log ends at {OwnLastEntry}");
+            Say(ExplanationKind.Campaign, $"asks {string.Join(", ", state.OtherVoters)} for {what}: its own log ends at {OwnLastEntry}");
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class Narrator(ServerState state)
     {
         var previous = request.PrevLogIndex;
         var found = previous > state.Log.LastIndex
-            ? $"its log ends at {OwnLastEntry}"
+            ? $"its own log ends at {OwnLastEntry}"
             : $"its own entry {previous} has term {state.Log.TermAt(previous)}";
         var expected = Entry(previous, request.PrevLogTerm);
         Say(ExplanationKind.Replication, $"rejects {request.From}'s {NameOf(request)} after {expected}: {found}");
@@ -121,22 +121,24 @@ internal sealed class Narrator(ServerState state)
         _ => throw new ArgumentException($"{request.GetType().Name} does not ask for a vote.", nameof(request)),
     };
 
+    /// <summary>Names this server, because "it" could mean the sender too.</summary>
     private string Because(VoteRefusal reason, RaftMessage request) => reason switch
     {
         VoteRefusal.StaleTerm => $"term {request.Term} is stale",
-        VoteRefusal.AlreadyVoted => $"it has already voted for {(state.Term.VotedFor == state.Id ? "itself" : state.Term.VotedFor)}",
+        VoteRefusal.AlreadyVoted when state.Term.VotedFor == state.Id => $"{state.Id} has already voted for itself",
+        VoteRefusal.AlreadyVoted => $"{state.Id} has already voted for {state.Term.VotedFor}",
         VoteRefusal.TermHasLeader => $"{state.Term.Leader} has already won this term",
         VoteRefusal.OlderLog => CompareLogs(request, "less up-to-date than"),
-        VoteRefusal.LiveLeader when state.Term.Leader == state.Id => "it is the leader, and has recently heard from a majority",
-        VoteRefusal.LiveLeader => $"it has recently heard from the leader {state.Term.Leader}",
+        VoteRefusal.LiveLeader when state.Term.Leader == state.Id => $"{state.Id} is the leader, and has recently heard from a majority",
+        VoteRefusal.LiveLeader => $"{state.Id} has recently heard from the leader {state.Term.Leader}",
         VoteRefusal.Lease => "a leader may still hold a read lease",
-        VoteRefusal.NotAVoter when state.Configuration.Voters.IsEmpty => "it has no data, so it is not a voter",
-        VoteRefusal.NotAVoter => "it is not a voter, because the list of members names another data directory for it",
-        VoteRefusal.RestartGuard => "it has restarted, and cannot rule out that another member has a later log or term",
-        VoteRefusal.StalledJournal => "its journal has stalled",
-        VoteRefusal.WritingVote => "it is still writing its vote in the current term",
+        VoteRefusal.NotAVoter when state.Configuration.Voters.IsEmpty => $"{state.Id} has no data, so it is not a voter",
+        VoteRefusal.NotAVoter => $"{state.Id} is not a voter, because the list of members names another data directory for it",
+        VoteRefusal.RestartGuard => $"{state.Id} has restarted, and cannot rule out that another member has a later log or term",
+        VoteRefusal.StalledJournal => $"{state.Id}'s journal has stalled",
+        VoteRefusal.WritingVote => $"{state.Id} is still writing its vote in the current term",
         VoteRefusal.OtherCluster => "the two are not in the same running cluster",
-        VoteRefusal.Stopping => "it is stopping",
+        VoteRefusal.Stopping => $"{state.Id} is stopping",
         _ => throw new ArgumentOutOfRangeException(nameof(reason)),
     };
 

@@ -85,14 +85,14 @@ internal sealed class FollowerState(
         // Not in figure 2: backpressure. The leader sends the request again.
         if (!HasRoomFor(request))
         {
-            State.Narrator?.DropsEntries(request, State.Writes.DiskIsFull ? "its disk is full" : "its state machine is too far behind");
+            State.Narrator?.DropsEntries(request, State.Writes.DiskIsFull ? "its own disk is full" : "its own state machine lags too far");
             return;
         }
 
         // Not in figure 2: a server that stops only applies what it has.
         if (IsStoppingBefore(request))
         {
-            State.Narrator?.DropsEntries(request, "it is stopping");
+            State.Narrator?.DropsEntries(request, $"{State.Id} is stopping");
             AdvanceCommitIndex(request with { Entries = [] });
             return;
         }
