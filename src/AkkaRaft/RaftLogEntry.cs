@@ -26,8 +26,14 @@ public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string
     /// <summary>Why the servers have skipped the entry, such as the exception of its command; null if they have not.</summary>
     public string? Error { get; init; }
 
-    /// <summary>When the leader accepted the command, or 0. The log has times only for a state machine that can read them.</summary>
+    /// <summary>When the leader appended the entry, or 0 if the log does not say.</summary>
     internal long UtcTicks { get; init; }
+
+    /// <summary>What the entry means; empty if its name and its JSON must do. Read it through <see cref="EntryWords"/>.</summary>
+    internal string Words { get; init; } = "";
+
+    /// <summary>What became of a command that the server has applied; empty if there is nothing to add.</summary>
+    internal string Outcome { get; init; } = "";
 
     /// <summary>Whether the entry has a command of the state machine, from a client or from a timer.</summary>
     internal bool IsCommand => Kind is EntryPrinter.CommandKind or EntryPrinter.TimerKind;

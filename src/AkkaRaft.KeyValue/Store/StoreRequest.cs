@@ -30,6 +30,11 @@ internal sealed record StoreRequest(IMessage Body, Secret Token = default) : IKe
 
     string IPrintableCommand.ToJson() => CommandPrinter.ToJson(Body).ToJsonString();
 
+    string IPrintableCommand.ToWords() => CommandWords.Of(Body);
+
+    string IPrintableCommand.OutcomeOf(object? result) =>
+        result is StoreResponse response ? CommandWords.OutcomeOf(Body, response.Body) : "";
+
     /// <summary>Describes the request without its secrets. Protobuf's own text would show those of a login or of a new user.</summary>
     public override string ToString() => $"{Body.Descriptor.Name} {CommandPrinter.ToJson(Body).ToJsonString()}";
 }

@@ -44,7 +44,8 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             var other => Own(JsonNamingPolicy.KebabCaseLower.ConvertName(other.GetType().Name), []),
         };
 
-        RaftLogEntry Own(string kind, JsonObject content) => new(entry.Index, entry.Term, kind, "", content.ToJsonString(OneLine));
+        RaftLogEntry Own(string kind, JsonObject content) =>
+            new(entry.Index, entry.Term, kind, "", content.ToJsonString(OneLine)) { Words = EntryWords.Shortened(EntryWords.OfOwn(entry)) };
     }
 
     /// <summary>Describes an entry by a command: its own, or that of the timer that it has fired.</summary>
@@ -57,7 +58,12 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             {
                 var (id, payload) = EntityPayload.Unwrap(command);
                 var inner = Describe(entry, payload);
-                return inner with { Json = $$"""{"entity":{{JsonSerializer.Serialize(id, OneLine)}},"command":{{inner.Json}}}""" };
+                var entity = JsonSerializer.Serialize(id, OneLine);
+                return inner with
+                {
+                    Json = $$"""{"entity":{{entity}},"command":{{inner.Json}}}""",
+                    Words = EntryWords.Shortened($"entity {entity}: {EntryWords.Of(inner)}"),
+                };
             }
 
             if (command.SerializerId == PayloadCodec.TypedJsonId)
@@ -67,7 +73,8 @@ internal sealed class EntryPrinter(PayloadCodec codec)
 
             return codec.Decode(command) switch
             {
-                IPrintableCommand printable => Named(printable.Name, JsonNode.Parse(printable.ToJson())),
+                IPrintableCommand printable => Named(printable.Name, JsonNode.Parse(printable.ToJson()))
+                    with { Words = EntryWords.Shortened(printable.ToWords()) },
                 int number => Named("int", number),
                 long number => Named("long", number),
                 string text => Named("string", text),
