@@ -15,15 +15,7 @@ internal sealed class PeerClocks(ServerState state)
     private readonly Dictionary<ServerId, Reading> _readings = [];
 
     /// <summary>Notes a member's clock. The default value comes from a member of an earlier format, which sends none.</summary>
-    public void Note(ServerId member, DateTime clock)
-    {
-        if (!state.Machine.Profile.UsesTime)
-        {
-            return;
-        }
-
-        _readings[member] = new Reading(clock, state.Now);
-    }
+    public void Note(ServerId member, DateTime clock) => _readings[member] = new Reading(clock, state.Now);
 
     /// <summary>Forgets all clocks. Only a leader hears them, so those of an earlier term may have been set since.</summary>
     public void Clear() => _readings.Clear();

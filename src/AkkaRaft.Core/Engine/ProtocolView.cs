@@ -205,7 +205,7 @@ internal sealed class ProtocolView(
     public HandlerProgress? OverloadedHandler => state.Machine.OverloadedHandler;
 
     /// <summary>How far this server's wall clock was behind the time for an entry at the last input; negative if it was ahead.</summary>
-    public TimeSpan ClockLag => state.Machine.EntryTime - state.Machine.UtcNow;
+    public TimeSpan ClockLag => state.Machine.Profile.UsesTime ? state.Machine.EntryTime - state.Machine.UtcNow : TimeSpan.Zero;
 
     /// <summary>The last digest that the state machine has computed for a comparison, or null.</summary>
     public StateDigested? Digest => state.Machine.Digest;

@@ -69,7 +69,7 @@ internal sealed class RaftServer
 
     /// <summary>Processes one input and returns the effects to run, in order.</summary>
     /// <param name="input">The input.</param>
-    /// <param name="utcNow">The server's wall clock. Only a state machine that uses the time needs it.</param>
+    /// <param name="utcNow">The server's wall clock. A leader records it in its entries.</param>
     /// <param name="pause">How much of the time since the last input the process was paused.</param>
     /// <exception cref="InvariantViolationException">The server's state violates the protocol. The server must be stopped.</exception>
     public IReadOnlyList<RaftEffect> Step(RaftInput input, DateTime utcNow = default, TimeSpan pause = default)

@@ -28,7 +28,7 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     public DateTime UtcNow { get; set; }
 
     /// <summary>Whether a majority's clocks disagree with this leader's.</summary>
-    public bool DoubtsClock => Clocks.Bound(UtcNow) != UtcNow;
+    public bool DoubtsClock => profile.UsesTime && Clocks.Bound(UtcNow) != UtcNow;
 
     /// <summary>The time for a new entry.</summary>
     public DateTime EntryTime => _clock.Read(Clocks.Bound(UtcNow), state.Now);
@@ -50,15 +50,15 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>How long that digest took.</summary>
     public TimeSpan DigestTime { get; private set; }
 
-    /// <summary>The wall clock for a message to a leader or a candidate. A state machine that does not use the time sends none.</summary>
-    public DateTime ClockToSend => profile.UsesTime ? UtcNow : default;
+    /// <summary>The wall clock for a message to a leader or a candidate.</summary>
+    public DateTime ClockToSend => UtcNow;
 
     /// <summary>The wall clocks of the other members.</summary>
     public PeerClocks Clocks { get; } = new(state);
 
     public bool IsOtherBuild(long buildId) => buildId != profile.BuildId && buildId != 0;
 
-    /// <summary>Adds what a leader records with a batch of new entries: the last known outcome, and the time if it is needed.</summary>
+    /// <summary>Adds what a leader records with a batch of new entries: the last known outcome, and the time.</summary>
     public void Stamp(List<LogEntry> batch)
     {
         // A new leader repeats the index, because the entry that had it may have been truncated.
@@ -68,7 +68,13 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
             batch[0] = batch[0] with { LeaderApplied = applied };
         }
 
-        if (profile.UsesTime && batch.FindIndex(NeedsTime) is >= 0 and var first)
+        if (!profile.UsesTime)
+        {
+            // This time is for those who read the log, so it may go back when a wrong clock is corrected. It is still bounded, because a
+            // later version of the state machine may use the time, and would begin with the latest one in the log.
+            batch[0] = batch[0] with { Time = Clocks.Bound(UtcNow) };
+        }
+        else if (batch.FindIndex(NeedsTime) is >= 0 and var first)
         {
             batch[first] = batch[first] with { Time = EntryTime };
         }

@@ -10,7 +10,7 @@ public sealed record LogEntry(LogIndex Index, Term Term, EntryPayload Payload)
     private const int OverheadBytes = 3 * sizeof(long);
 
     /// <summary>
-    /// The leader's clock in UTC, or the default value. Only the first entry of a batch has a time, which also holds for the others.
+    /// The leader's clock in UTC, or the default value. One entry of a batch has a time, which also holds for the later ones.
     /// </summary>
     public DateTime Time { get; init; }
 

@@ -25,6 +25,25 @@ public class DueEntriesTests
         Assert.Equal((FireTimer.Instance, Noon.AddMilliseconds(30)), (fired.Payload, fired.Time));
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(3600, 1)]
+    public void A_state_machine_that_uses_no_time_gets_the_majoritys_time_in_its_log_and_no_warning(int secondsAhead, int recorded)
+    {
+        var scene = Leader(new StateMachineProfile());
+        foreach (var member in new[] { S2, S3 })
+        {
+            var reply = new AppendEntriesReply(member, S1, T(2), 1, true, I(1), I(0), I(0), T(0)) { Clock = Noon };
+            scene.Core.Step(new MessageReceived(scene.Now, reply), Noon);
+        }
+
+        var proposal = new Propose(scene.Now, [new Proposal(R(1), Put("blue"), Forwarded: false)]);
+        var appended = Assert.Single(Entries(scene.Core.Step(proposal, Noon.AddSeconds(secondsAhead))));
+
+        Assert.Equal(Noon.AddSeconds(recorded), appended.Time);
+        Assert.Equal(TimeSpan.Zero, scene.Server.ClockLag);
+    }
+
     [Fact]
     public void Each_kind_is_appended_once_however_many_inputs_arrive_during_a_transfer_and_before_it_is_applied()
     {
