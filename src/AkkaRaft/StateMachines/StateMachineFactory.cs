@@ -59,6 +59,8 @@ internal sealed class StateMachineFactory : ISpareSource
 
     public FiredTimers FiredTimers { get; } = new();
 
+    public CommandOutcomes Outcomes { get; } = new();
+
     public int LatestVersion { get; }
 
     /// <summary>The fingerprint of the state machine's code (see <see cref="BuildIds"/>).</summary>

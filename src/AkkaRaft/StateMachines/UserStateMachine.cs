@@ -7,6 +7,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Tables;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.StateMachines;
 
@@ -147,6 +148,11 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         using var call = _tables.Begin(TableAccess.Command);
         var result = Machine.Apply(index, command);
         call.Complete();
+        if (command is IPrintableCommand printable)
+        {
+            _stateMachines.Outcomes.Add(index, printable.OutcomeOf(result));
+        }
+
         return result;
     }
 

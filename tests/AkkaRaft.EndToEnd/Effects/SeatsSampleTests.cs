@@ -109,7 +109,7 @@ public sealed class SeatsSampleTests : IDisposable
         Assert.Contains("'mail' is removed", (await RunAsync("handler", "remove", "mail")).AssertSucceeded());
 
         // The list would not do as proof: the next leader registers the handler again, because it is still in the code.
-        await ShowsAsync("""event-handler {"name":"mail","action":"Remove",""", "log");
+        await ShowsAsync("event-handler: an operator removes the handler 'mail'", "log");
     }
 
     private async Task StopWithAnOpenFeedAsync()

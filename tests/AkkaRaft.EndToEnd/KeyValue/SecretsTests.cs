@@ -129,10 +129,10 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
         var json = (await CommandLineRun.RunAsync("log", Path.GetDirectoryName(Cluster.JournalFile(0))!, "--from", "1", "--json"))
             .AssertSucceeded();
 
-        Assert.Contains("""command PutRequest {"key":"colour","value":"grün\u001B[2J"}""", text);
-        Assert.Contains("""command AddUser {"name":"guest"}""", text);
-        Assert.Contains("""command HashedLogin {"name":"root"}""", text);
-        Assert.Contains("command EnableAuth\n", text);
+        Assert.Contains(@"set colour = ""grün\u001B[2J""", text);
+        Assert.Contains("add the user guest", text);
+        Assert.Contains("log in as root", text);
+        Assert.Contains("enable authentication\n", text);
         Assert.Contains("""
             "kind":"command","name":"HashedLogin","content":{"name":"root"},
             """, json);

@@ -32,22 +32,23 @@ public sealed class RegionCommandTests
         var lines = await Eventually.GetAsync("the timer to fail", async () =>
         {
             var text = (await shops.AskAsync("log", "--entity", Shops.Order)).AssertSucceeded().TrimEnd();
-            return text.Contains("timer explode") && text.EndsWith("boom)", StringComparison.Ordinal) ? text.Split('\n') : null;
+            return text.Contains("timer: explode") && text.EndsWith("boom)", StringComparison.Ordinal) ? text.Split('\n') : null;
         });
         var json = JsonElement.Parse((await shops.AskAsync("log", "--entity", Shops.Order, "--json")).AssertSucceeded());
         var others = (await shops.AskAsync("log", "--entity", neighbor)).AssertSucceeded();
 
         string[] story =
         [
-            """command place {"Items":1}""",
-            "command explode (FAILED: System.InvalidOperationException: boom)",
-            """command snooze {"Then":{"$type":"place","Items":2}}""",
-            """timer place {"Items":2}""",
-            """command snooze {"Then":{"$type":"explode"}}""",
-            "timer explode (FAILED: System.InvalidOperationException: boom)",
+            """place {"Items":1}""",
+            "explode  (FAILED: System.InvalidOperationException: boom)",
+            """snooze {"Then":{"$type":"place","Items":2}}""",
+            """timer: place {"Items":2}""",
+            """snooze {"Then":{"$type":"explode"}}""",
+            "timer: explode  (FAILED: System.InvalidOperationException: boom)",
         ];
         var retries = Enumerable.Repeat(story[^1], Math.Max(0, lines.Length - story.Length));
-        Assert.Equal([.. story, .. retries], lines.Select(line => Regex.Replace(line, @"^ *\d+  20\d\d-\d\d-\d\d \d\d:\d\d:\d\dZ  ", "")));
+        const string position = @"^ *\d+  20\d\d-\d\d-\d\d \d\d:\d\d:\d\dZ  term \d+  ";
+        Assert.Equal([.. story, .. retries], lines.Select(line => Regex.Replace(line, position, "")));
         Assert.Contains("boom", json.GetProperty("entries")[1].GetProperty("error").GetString());
         Assert.Equal(302, others.AsSpan().Count('\n'));
         (await shops.AskAsync("log", "--entity", "nobody")).AssertRefused(ExitCodes.Failure, "has no command for the entity 'nobody'");

@@ -21,7 +21,7 @@ public sealed class GroupCommandTests
         var entry = (await nodes.RunAsync("log", "--from", $"{halt.Index}")).AssertSucceeded();
         (await nodes.RunAsync("skip", $"{halt.Index}")).AssertSucceeded();
 
-        Assert.Contains("""invite {"entity":"party","command":{"Name":"mallory"}}""", entry);
+        Assert.Contains("""entity "party": invite {"Name":"mallory"}""", entry);
         await Task.WhenAll(ThreeNodes.All.Select(node => nodes.AwaitReadyAsync(node)));
         Assert.Equal(1, await nodes[0].ProposeAsync(RegionNodes.Entity, new Invite("ann")));
     }

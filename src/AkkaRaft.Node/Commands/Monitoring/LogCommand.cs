@@ -19,6 +19,7 @@ namespace AkkaRaft.Node.Commands.Monitoring;
 internal sealed class LogCommand
 {
     private const long DefaultCount = 20;
+    private const string TimeFormat = "yyyy-MM-dd HH:mm:ssZ";
 
     private readonly Argument<string?> _directory =
         Parameters.OptionalText("DATA_DIR", "Read this data directory instead of a running cluster. It is not changed.").ForPath();
@@ -34,7 +35,7 @@ internal sealed class LogCommand
     {
         var log = new LogCommand();
         Symbol[] parameters = [log._directory, log._from, log._to, log._journal];
-        const string help = "Prints log entries: index, term, kind, and a command as JSON. With --entity, prints only that entity's.";
+        const string help = "Prints log entries: index, time, term, and what each asks for. With --entity, prints only that entity's.";
         return ClientCall.Define("log", help, parameters, log.RunAsync, RegionScope.OneGroup).Refuses(
             result => result.GetResult(log._directory) is { Tokens.Count: > 0 } && RegionChoice.IsGivenIn(result),
             "The log of a region can be read only from a running node. Leave out DATA_DIR, and pass --contact.");
@@ -121,7 +122,7 @@ internal sealed class LogCommand
         {
             await foreach (var entry in entries)
             {
-                if (entry is { Kind: EntryPrinter.TimerKind, UtcTicks: 0, Name: "" })
+                if (entry is { Kind: EntryPrinter.TimerKind, Name: "", Json: "{}" })
                 {
                     unknownTimers++;
                     continue;
@@ -144,8 +145,16 @@ internal sealed class LogCommand
         var state = journal.State;
         var range = RangeOf(call, state.LastIncludedIndex, state.LastIndex);
         var printer = new EntryPrinter(new PayloadCodec(call.Client.System, allowJson: false));
-        var entries = state.Entries.Where(entry => entry.Index >= range.From && entry.Index <= range.To).Select(printer.Describe);
+        var times = new BatchTime();
+        var entries = state.Entries.Select(entry => (Entry: entry, Ticks: times.TicksOf(entry)))
+            .Where(timed => timed.Entry.Index >= range.From && timed.Entry.Index <= range.To)
+            .Select(timed => printer.Describe(timed.Entry) with { UtcTicks = timed.Ticks });
         await PrintAsync(call, identity.Server, entries.ToAsyncEnumerable(), status: null);
+        if (!call.Json && state.LastIndex > state.LastIncludedIndex)
+        {
+            TextOutput.Note("akkaraft: A data directory does not say which entries are committed, or which commands were refused.");
+        }
+
         if (journal.Errors is [var error, ..])
         {
             var verdict = journal.IsOnlyUnreadable ? "unreadable" : "damaged";
@@ -164,7 +173,14 @@ internal sealed class LogCommand
             throw new NodeException($"The log has {kept}, and none in this range.", ExitCodes.Failure);
         }
 
-        if (from <= discarded.Value && call.Entity is null)
+        if (last <= discarded && call.Entity is null)
+        {
+            TextOutput.Note(discarded == LogIndex.Zero
+                ? "akkaraft: The log has no entries yet."
+                : $"akkaraft: The log has no entries, because a snapshot has replaced all {discarded} of them. A server takes one from time"
+                    + " to time, and when it stops gracefully.");
+        }
+        else if (from <= discarded.Value && call.Entity is null)
         {
             TextOutput.Note($"akkaraft: Entries up to {discarded} exist only in a snapshot.");
         }
@@ -184,12 +200,19 @@ internal sealed class LogCommand
             return;
         }
 
+        var isCut = false;
         await foreach (var entry in entries)
         {
-            string[] parts = [entry.Kind, entry.Name, entry.Json == "{}" ? "" : entry.Json, NoteOn(entry, status)];
-            var time = call.Entity is null ? null : TimeOf(entry);
-            var when = time?.ToString("u", CultureInfo.InvariantCulture) ?? $"term {entry.Term}";
-            TextOutput.Print($"{entry.Index.Value,8}  {when}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
+            var time = TimeOf(entry)?.ToString(TimeFormat, CultureInfo.InvariantCulture) ?? "-";
+            var position = $"{entry.Index.Value,8}  {time.PadRight(TimeFormat.Length)}  term {entry.Term}";
+            var words = EntryWords.LineOf(entry);
+            isCut |= words.Contains(EntryWords.CutMark, StringComparison.Ordinal);
+            TextOutput.Print($"{position}  {words}{NoteOn(entry, status)}");
+        }
+
+        if (isCut)
+        {
+            TextOutput.Note("akkaraft: Long values are cut. Add --json to see all of them.");
         }
     }
 
@@ -201,6 +224,8 @@ internal sealed class LogCommand
         kind = entry.Kind,
         name = entry.Name,
         content = entry.IsTruncated ? (object)entry.Json : JsonElement.Parse(entry.Json),
+        text = EntryWords.LineOf(entry),
+        outcome = entry.Outcome.Length > 0 ? entry.Outcome : null,
         truncated = entry.IsTruncated,
         committed = status is null ? (bool?)null : entry.Index <= status.CommitIndex,
         error = ErrorAt(entry, status),
@@ -211,10 +236,11 @@ internal sealed class LogCommand
         string?[] notes =
         [
             entry.IsTruncated ? "(cut off; read the data directory to see all of it)" : null,
+            entry.Outcome.Length > 0 && ErrorAt(entry, status) is null ? $"({entry.Outcome})" : null,
             entry.Index > status?.CommitIndex ? "(not committed)" : null,
             ErrorAt(entry, status) is { } error ? $"(FAILED: {error})" : null,
         ];
-        return string.Join(' ', notes.OfType<string>());
+        return string.Concat(notes.OfType<string>().Select(note => $"  {note}"));
     }
 
     private static string? ErrorAt(RaftLogEntry entry, RaftStatus? status) =>

@@ -22,6 +22,8 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
     /// <summary>The most bytes that one UTF-16 character takes in UTF-8.</summary>
     private const int MaxBytesPerCharacter = 3;
 
+    private const string UnknownOutcome = "this server does not know the result";
+
     private readonly EntryPrinter _printer = new(stateMachines.Codec);
 
     public LogPage Read(ReadLogRequest request)
@@ -31,22 +33,22 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         var maxBytes = Math.Min(frame / 2, MaxPageBytes);
         var usedBytes = 0L;
         var entity = Encoding.UTF8.GetBytes(request.Entity);
-        var time = stateMachines.UsesContext ? TimeBefore(request.From) : default;
+        var times = TimesBefore(request.From);
         var searched = LogIndex.Zero;
         List<RaftLogEntry> page = [];
         foreach (var entry in EntriesFrom(request.From).TakeWhile(entry => entry.Index <= request.To).Take(MaxSearched))
         {
-            time = entry.Time > time ? entry.Time : time;
-            if ((entity.Length > 0 ? DescribeIfFor(entity, entry, time) : Describe(entry, time)) is not { } found)
+            var ticks = times.TicksOf(entry);
+            if ((entity.Length > 0 ? DescribeIfFor(entity, entry) : Describe(entry)) is not { } found)
             {
                 searched = entry.Index;
                 continue;
             }
 
-            var printed = found with { Error = ErrorOf(entry) };
-            var errorBytes = Encoding.UTF8.GetByteCount(printed.Error ?? "");
+            var printed = found with { Error = ErrorOf(entry), UtcTicks = ticks, Outcome = OutcomeOf(found) };
+            var textBytes = Encoding.UTF8.GetByteCount(printed.Error + printed.Words + printed.Outcome);
             var sizeBytes = EntryOverheadBytes + Encoding.UTF8.GetByteCount(printed.Name) + Encoding.UTF8.GetByteCount(printed.Json)
-                + errorBytes;
+                + textBytes;
 
             // A large command with a short description still takes time to decode.
             usedBytes += Math.Max(sizeBytes, entry.SizeBytes);
@@ -55,27 +57,22 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
                 break;
             }
 
-            page.Add(sizeBytes <= maxBytes ? printed : Truncate(printed, Math.Max(0, maxBytes - errorBytes)));
+            page.Add(sizeBytes <= maxBytes ? printed : Truncate(printed, Math.Max(0, maxBytes - textBytes)));
         }
 
         return new LogPage(page) { PassedOver = searched };
     }
 
-    private RaftLogEntry Describe(LogEntry entry, DateTime time)
-    {
-        var described = entry.Payload is FireTimer && stateMachines.FiredTimers.TryFind(entry.Index, out var fired) && fired is not null
+    private RaftLogEntry Describe(LogEntry entry) =>
+        entry.Payload is FireTimer && stateMachines.FiredTimers.TryFind(entry.Index, out var fired) && fired is not null
             ? _printer.Describe(entry, fired)
             : _printer.Describe(entry);
-
-        // For other entries, the time may be that of an earlier batch.
-        return described.IsCommand ? described with { UtcTicks = time.Ticks } : described;
-    }
 
     /// <summary>
     /// Describes an entry if it is the entity's, and otherwise returns null. A timer whose command is unknown may be the entity's, and
     /// comes without a name.
     /// </summary>
-    private RaftLogEntry? DescribeIfFor(byte[] entity, LogEntry entry, DateTime time)
+    private RaftLogEntry? DescribeIfFor(byte[] entity, LogEntry entry)
     {
         var command = (entry.Payload as SessionCommand)?.Command ?? entry.Payload as Command;
         if (entry.Payload is FireTimer && !stateMachines.FiredTimers.TryFind(entry.Index, out command))
@@ -84,29 +81,45 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         }
 
         return command is not null && EntityPayload.IsFor(command, entity)
-            ? _printer.Describe(entry, EntityPayload.Unwrap(command).Payload) with { UtcTicks = time.Ticks }
+            ? _printer.Describe(entry, EntityPayload.Unwrap(command).Payload)
             : null;
     }
 
     private string? ErrorOf(LogEntry entry) =>
         server.Protocol.DecisionAbout(entry.Index) is { } decision ? decision.Error ?? "an operator skipped the entry" : null;
 
+    /// <summary>Without an outcome, a command that the store has refused would read as if it had taken effect.</summary>
+    private string OutcomeOf(RaftLogEntry entry)
+    {
+        var hasOutcome = stateMachines.Attached is not null && entry.IsCommand && entry.Index <= server.Protocol.CommitIndex
+            && server.Protocol.DecisionAbout(entry.Index) is null;
+        if (!hasOutcome)
+        {
+            return "";
+        }
+
+        return stateMachines.Outcomes.Find(entry.Index)
+            ?? (entry.Index <= server.Protocol.LastApplied ? UnknownOutcome : "not applied yet");
+    }
+
     /// <summary>
     /// Finds the latest time in the entries before a page. Only the first entry of a batch has a time, and a page can begin after that
     /// entry.
     /// </summary>
-    private DateTime TimeBefore(LogIndex first)
+    private BatchTime TimesBefore(LogIndex first)
     {
+        var times = new BatchTime();
         var oldest = Math.Max(first.Value - MaxSearched, server.Protocol.LastIncludedIndex.Next.Value);
         for (var index = first.Value - 1; index >= oldest; index--)
         {
             if (server.Protocol.EntryAt(new LogIndex(index)) is { Time.Ticks: > 0 } entry)
             {
-                return entry.Time;
+                times.TicksOf(entry);
+                break;
             }
         }
 
-        return default;
+        return times;
     }
 
     private IEnumerable<LogEntry> EntriesFrom(LogIndex first)
@@ -121,6 +134,6 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
     private static RaftLogEntry Truncate(RaftLogEntry entry, int maxBytes)
     {
         var length = Math.Min(entry.Json.Length, maxBytes / MaxBytesPerCharacter);
-        return entry with { Json = entry.Json[..length], IsTruncated = true };
+        return entry with { Json = length == 0 ? "" : StoredText.Cut(entry.Json, length), IsTruncated = true };
     }
 }
