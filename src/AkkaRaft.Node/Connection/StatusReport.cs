@@ -6,6 +6,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 using Spectre.Console;
@@ -224,7 +225,7 @@ internal static class StatusReport
         { } status => MembershipOf(status),
     };
 
-    private static object ToJson(ClusterSummary summary) => new
+    private static object ToJson(ClusterState summary) => new
     {
         id = summary.ClusterId,
         leader = summary.Leader?.Value,

@@ -42,7 +42,7 @@ public sealed class StatusReportTests
         var summary = ClusterSummary.Of([Report("node1", RaftRole.Leader, term: 3), Silent("node2"), Silent("node3")]);
 
         Assert.False(summary.HasQuorum);
-        Assert.Equal("Cluster test: no quorum. 1 of 3 voters answers, and 2 are needed: writes wait.", summary.ToText());
+        Assert.Equal("Cluster test: no quorum. 1 of 3 voters answers, and 2 are needed to commit a write.", summary.ToText());
     }
 
     [Fact]
