@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Dashboard;
 
@@ -45,13 +46,25 @@ internal sealed class ClusterReader(ActorSystem system)
             return new ClusterOverview(source.Name, Own: null, Members: []);
         }
 
-        var asked = Task.WhenAll(own.Members.Select(member => AskAsync(source.Client, member, own)));
+        var asked = AskMembersAsync(source, own);
         var view = await WithEntriesAsync(source, new ClusterOverview(source.Name, own, Members: [])).ConfigureAwait(false);
         return view with { Members = await asked.ConfigureAwait(false) };
     }
 
-    private static async Task<MemberView> AskAsync(RaftClient client, RaftMember member, RaftStatus own) =>
-        new(member, member.Id == own.Server ? own : await StatusAsync(client, member.Address).ConfigureAwait(false));
+    private static async Task<MemberView[]> AskMembersAsync(Source source, RaftStatus own)
+    {
+        // A server that has been removed, or has yet to be added, does not list itself.
+        var known = own.Members.Append(new RaftMember(own.Server, own.Address)).DistinctBy(member => member.Id).ToList();
+        var views = await Task.WhenAll(known.Select(AskAsync)).ConfigureAwait(false);
+
+        // This server may lag behind a change of the members, and the leader may be one of the new ones.
+        var best = ClusterState.Of([.. views.Select(view => view.Status).OfType<RaftStatus>()]).Best ?? own;
+        var added = best.Members.ExceptBy(known.Select(member => member.Id), member => member.Id);
+        return [.. views, .. await Task.WhenAll(added.Select(AskAsync)).ConfigureAwait(false)];
+
+        async Task<MemberView> AskAsync(RaftMember member) => MemberView.Of(
+            member, member.Id == own.Server ? own : await StatusAsync(source.Client, member.Address).ConfigureAwait(false), own);
+    }
 
     private static async Task<ClusterOverview> WithEntriesAsync(Source source, ClusterOverview view)
     {
@@ -113,4 +126,22 @@ internal sealed record ClusterOverview(string Name, RaftStatus? Own, IReadOnlyLi
 }
 
 /// <summary>A member, and its status if it answers.</summary>
-internal sealed record MemberView(RaftMember Member, RaftStatus? Status);
+internal sealed record MemberView(RaftMember Member, RaftStatus? Status)
+{
+    /// <summary>Who answers at the member's address instead; otherwise null.</summary>
+    public string? Stranger { get; private init; }
+
+    /// <summary>Keeps an answer only if it is the member's. Another server's role and indexes say nothing about this cluster.</summary>
+    public static MemberView Of(RaftMember member, RaftStatus? answer, RaftStatus own)
+    {
+        var stranger = answer switch
+        {
+            null => null,
+            _ when answer.ClusterId != own.ClusterId => $"{answer.Server} of the cluster {answer.ClusterId}",
+            _ when answer.Server != member.Id => $"{answer.Server}",
+            { History: not 0 } when own.History != 0 && answer.History != own.History => "a server with another history of this cluster",
+            _ => null,
+        };
+        return new MemberView(member, stranger is null ? answer : null) { Stranger = stranger };
+    }
+}

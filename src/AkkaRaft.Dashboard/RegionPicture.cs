@@ -1,3 +1,4 @@
+using AkkaRaft.Messages;
 using static AkkaRaft.Dashboard.Html;
 
 namespace AkkaRaft.Dashboard;
@@ -79,7 +80,7 @@ internal static class RegionPicture
         }
 
         var counts = Describe(column.Select(MarkOf), column);
-        var problem = worst.Problem is { Length: > MaxProblemLength } text ? $"{text[..MaxProblemLength]}…" : worst.Problem;
+        var problem = worst.Problem is { Length: > MaxProblemLength } text ? $"{StoredText.Cut(text, MaxProblemLength)}…" : worst.Problem;
         var details = column.Length == 1 ? $"{counts}, term {worst.Term}" : counts;
         return Cell([MarkOf(worst)], problem is null ? $"{NameOf(column)}: {details}" : $"{NameOf(column)}: {details}\n{problem}");
     }

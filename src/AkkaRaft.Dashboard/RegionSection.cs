@@ -27,9 +27,24 @@ internal static class RegionSection
         var troubled = region.GroupsWithProblems.Count();
 
         // A proxy is not among the nodes, and neither is a node that has not been added yet.
-        var host = region.Nodes.Any(node => node.Id == region.Node) ? $"is {Text(region.Node)}" : "has no replicas";
+        var host = region.Nodes.FirstOrDefault(node => node.Id == region.Node) switch
+        {
+            null => "has no replicas",
+            { State: RegionNodeState.Removed } => $"is {Text(region.Node)}, which has been removed",
+            _ => $"is {Text(region.Node)}",
+        };
         return $"<p>{region.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem. This host {host}.</p>"
+            + UnseenLeaders(region)
             + string.Concat(region.BlockedMoves.Select(wait => $"<p>Waiting: {Text(wait)}.</p>"));
+    }
+
+    /// <summary>Each node reports only its own leaders, so a leader that this host cannot reach looks like none.</summary>
+    private static string UnseenLeaders(RegionStatus region)
+    {
+        var unreachable = region.Nodes.Where(node => !node.IsReachable).Select(node => node.Id).ToHashSet();
+        return region.Groups.Any(group => group.Leader is null && group.Nodes.Any(unreachable.Contains))
+            ? "<p>A group that shows no leader may have one on a node that this host cannot reach.</p>"
+            : "";
     }
 
     private static string Nodes(RegionStatus region)

@@ -66,6 +66,38 @@ public sealed class RegionPictureTests
     }
 
     [Theory]
+    [InlineData(RegionNodeState.Removed, "This host is n0, which has been removed.")]
+    [InlineData(RegionNodeState.Active, "This host is n0.")]
+    public void A_host_that_has_been_removed_says_so(RegionNodeState state, string sentence)
+    {
+        var region = Region(nodes: 3, groups: 2);
+
+        Assert.Contains(sentence, Render(region with { Nodes = [region.Nodes[0] with { State = state }, .. region.Nodes.Skip(1)] }).Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_group_may_have_an_unseen_leader_only_if_one_of_its_nodes_is_unreachable(bool isReachable)
+    {
+        var region = Change(Region(nodes: 3, groups: 2), 0, group => group with { Leader = null, Health = GroupHealth.Leaderless });
+
+        var section = Render(region with { Nodes = [.. region.Nodes.Take(2), region.Nodes[2] with { IsReachable = isReachable }] });
+
+        Assert.Equal(!isReachable, section.Value.Contains("may have one on a node that this host cannot reach"));
+    }
+
+    [Fact]
+    public void A_long_problem_is_not_cut_within_a_character()
+    {
+        var problem = new string('x', 119) + "😀 and more";
+
+        var section = Render(Change(Region(nodes: 3, groups: 2), 0, group => WithProblem(group, GroupHealth.Faulty, problem)));
+
+        Assert.Contains(TooltipsOf(section), tooltip => tooltip.EndsWith("xx…", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(3, 64, 1, "Group 63")]
     [InlineData(3, 65, 2, "Group 64")]
     [InlineData(6, 256, 4, "Group 255")]

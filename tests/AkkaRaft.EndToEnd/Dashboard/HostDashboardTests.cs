@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Akka.Hosting;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Dashboard;
 using AkkaRaft.EndToEnd.Effects;
 using AkkaRaft.EndToEnd.Harness;
@@ -60,9 +62,9 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         await keys.SetAsync("colour", "blue");
 
         await Expect(bank).ToContainTextAsync("""{"Account":"<img src=x>","Amount":5}""");
-        await Expect(store).ToContainTextAsync("""{"key":"colour","value":"blue"}""");
+        await Expect(store).ToContainTextAsync("set colour = blue");
         await Expect(bank.GetByRole(AriaRole.Cell, new() { Name = "Follower" })).ToHaveCountAsync(2);
-        await Expect(bank).ToContainTextAsync("is the leader of term");
+        await Expect(bank).ToContainTextAsync("leads in term");
         await Expect(page.Locator("img, button, form, input")).ToHaveCountAsync(0);
         Assert.Empty((await page.RunAxe()).Violations.Select(violation => violation.Id));
 
@@ -126,6 +128,58 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         });
     }
 
+    [FactWith(SystemPackage.Chromium)]
+    public Task Content_that_cannot_be_renewed_says_why_until_it_is_current_again() => InBrowserAsync(width: 420, async page =>
+    {
+        var notice = page.GetByRole(AriaRole.Status);
+        (string Words, Func<IRoute, Task> Answer)[] faults =
+        [
+            ("the host refuses access", route => route.FulfillAsync(new() { Status = 403 })),
+            ("the host answers with status 500", route => route.FulfillAsync(new() { Status = 500 })),
+            ("the host answers with another page", route => route.FulfillAsync(new() { Body = "<main>Log in</main>" })),
+            ("it is waiting for the host", _ => Task.CompletedTask),
+        ];
+        foreach (var (words, answer) in faults)
+        {
+            await page.RouteAsync("**/raft", answer);
+            await AssertOutOfDateAsync(words);
+            await page.UnrouteAllAsync();
+            await Expect(notice).ToBeEmptyAsync();
+        }
+
+        await page.Locator("h1").SelectTextAsync();
+        await AssertOutOfDateAsync("it pauses while text is selected");
+        if (Environment.GetEnvironmentVariable("AKKARAFT_SCREENSHOT") is { } path)
+        {
+            await page.ScreenshotAsync(new() { Path = Path.ChangeExtension(path, "stale.png") });
+        }
+
+        await page.EvaluateAsync("() => getSelection().removeAllRanges()");
+        await Expect(notice).ToBeEmptyAsync();
+        await page.EvaluateAsync("() => Object.defineProperty(document, 'hidden', { value: true })");
+        await AssertOutOfDateAsync("it is waiting for the host");
+
+        async Task AssertOutOfDateAsync(string words)
+        {
+            await page.Locator("section").Last.EvaluateAsync("section => section.scrollIntoView()");
+            await Expect(notice).ToContainTextAsync($"out of date: {words}");
+            await Expect(notice).ToBeInViewportAsync();
+        }
+    });
+
+    [Fact]
+    public async Task A_host_that_is_removed_does_not_call_itself_a_follower()
+    {
+        var client = _hosts[0].Services.GetRequiredService<RaftClient>();
+        await client.ProposeAsync(new Deposit("ann", 5));
+        await client.ChangeMembersAsync([new RemoveMember(new ServerId("node3"))]);
+
+        using var handler = new HttpClientHandler { UseProxy = false };
+        using var http = new HttpClient(handler);
+        await Eventually.IsTrueAsync("the page to show the removal", async () =>
+            (await http.GetStringAsync($"{_hosts[2].Urls.Single()}/raft")).Contains("This host is node3, which is not a member."));
+    }
+
     [Fact]
     public async Task Without_a_policy_only_local_requests_are_served_and_with_one_the_policy_decides()
     {
@@ -152,7 +206,7 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         string[] parts =
         [
             "Pending timers: 2. Last event: 1.", "<td>refuser</td><td>0</td><td>1</td><td>at event 1</td>",
-            "<td>skipped</td><td>break</td>", "<td>skip</td>", " (timer)</td>",
+            "<td>skipped</td><td>break", "<td>skip: all servers skip entry", "<td>timer: ",
         ];
         foreach (var part in parts)
         {
