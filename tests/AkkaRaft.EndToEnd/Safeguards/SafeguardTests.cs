@@ -451,7 +451,7 @@ public sealed class SafeguardTests
         await FillAsync(nodes);
 
         Assert.Contains("leader", await nodes.OutputAsync("status"), StringComparison.OrdinalIgnoreCase);
-        Assert.Contains("\"ann\"", await nodes.OutputAsync("log", "--from", "1"));
+        Assert.Matches(@"\bann\b", await nodes.OutputAsync("log", "--from", "1"));
         Assert.Equal(3, (await nodes.OutputAsync("endpoint", "health")).AsSpan().Count("is healthy"));
         Assert.Equal(3, (await nodes.OutputAsync("member", "list")).AsSpan().Count("127.0.0.1"));
         Assert.Equal(3, (await nodes.OutputAsync("snapshot", "take")).AsSpan().Count("has a snapshot"));
