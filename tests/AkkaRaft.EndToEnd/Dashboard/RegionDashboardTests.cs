@@ -65,7 +65,7 @@ public sealed class RegionDashboardTests : IAsyncLifetime, IDisposable
         await Expect(jobs.GetByRole(AriaRole.Img).Locator(".leads")).ToHaveCountAsync(3);
         await Expect(unformed).ToContainTextAsync("the region 'orders' is not formed yet");
         await Expect(unformed.GetByRole(AriaRole.Img)).ToHaveCountAsync(0);
-        await Expect(server).ToContainTextAsync("single is the leader");
+        await Expect(server).ToContainTextAsync("single leads in term");
         await AssertAccessibleAsync(page);
 
         // A narrow window scrolls only the picture.
@@ -82,7 +82,7 @@ public sealed class RegionDashboardTests : IAsyncLifetime, IDisposable
         await _hosts[1].StopAsync();
         await Expect(picture.Locator(".leaderless")).ToHaveCountAsync(9);
         await Expect(region.GetByRole(AriaRole.Row, new() { Name = "it has no leader" })).ToContainTextAsync(["and 5 more"]);
-        await Expect(server).ToContainTextAsync("single is the leader");
+        await Expect(server).ToContainTextAsync("single leads in term");
         await AssertAccessibleAsync(page);
     }
 
