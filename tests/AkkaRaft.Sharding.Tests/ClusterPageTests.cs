@@ -83,7 +83,7 @@ public sealed class ClusterPageTests
     public void A_long_command_is_cut_between_characters_and_keeps_its_outcome()
     {
         var start = new string('x', EntryTables.MaxWordsLength - 1);
-        var entry = new RaftLogEntry(new LogIndex(20), new Term(5), "command", "", "{}") { Words = $"{start}😀", Outcome = "refused: full" };
+        var entry = new RaftLogEntry(new LogIndex(20), default, "command", "", "{}") { Words = $"{start}😀", Outcome = "refused: full" };
 
         Assert.Equal([$"{start}… (cut) (refused: full)"], Column(Render([Leader, Second, Third], entry), "Command"));
     }

@@ -73,8 +73,10 @@ internal sealed class EntryPrinter(PayloadCodec codec)
 
             return codec.Decode(command) switch
             {
-                IPrintableCommand printable => Named(printable.Name, JsonNode.Parse(printable.ToJson()))
-                    with { Words = EntryWords.Shortened(printable.ToWords()) },
+                IPrintableCommand printable => Named(printable.Name, JsonNode.Parse(printable.ToJson())) with
+                {
+                    Words = EntryWords.Shortened(printable.ToWords()),
+                },
                 int number => Named("int", number),
                 long number => Named("long", number),
                 string text => Named("string", text),
