@@ -14,7 +14,6 @@ namespace AkkaRaft.Node.Observer;
 internal sealed class EntryViews(PayloadCodec codec)
 {
     private const int MaxLabel = 60;
-    private const int MaxText = 400;
 
     private readonly ConditionalWeakTable<LogEntry, EntryView> _views = [];
 
@@ -37,11 +36,8 @@ internal sealed class EntryViews(PayloadCodec codec)
         _ => command.GetType().Name,
     };
 
-    private EntryView ViewOf(LogEntry entry)
-    {
-        var label = LabelOf(entry.Payload);
-        return new EntryView(entry.Index.Value, entry.Term.Value, Shortened(label, MaxLabel), Shortened(label, MaxText));
-    }
+    private EntryView ViewOf(LogEntry entry) =>
+        new(entry.Index.Value, entry.Term.Value, Shortened(LabelOf(entry.Payload), MaxLabel), EntryWords.LineOf(entry, codec));
 
     private string LabelOf(EntryPayload payload) => payload switch
     {

@@ -65,7 +65,7 @@ internal sealed record LogView(IReadOnlyList<EntryView> Entries, long Commit, lo
     public bool IsSameAs(LogView? other) => Commit == other?.Commit && Discarded == other.Discarded && Entries.SequenceEqual(other.Entries);
 }
 
-/// <summary>A log entry as the dashboard shows it: a label for its cell, and a sentence.</summary>
+/// <summary>A log entry as the dashboard shows it: a label for its cell, and the line of the command <c>log</c>.</summary>
 internal sealed record EntryView(long Index, long Term, string Label, string Text);
 
 /// <summary>News of a proposal. <c>Entry</c> is set by the leader that has appended it; <c>Index</c> is that of a commit.</summary>

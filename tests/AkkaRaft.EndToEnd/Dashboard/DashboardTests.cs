@@ -99,13 +99,13 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     public async Task An_entry_can_be_read_with_the_keyboard_and_the_legend_has_the_other_labels()
     {
         var leader = await Tab.AwaitLeaderAsync();
-        var value = string.Join(' ', Enumerable.Repeat("<b>long</b>", 20));
+        var value = string.Join(' ', Enumerable.Repeat("<b>long</b>", 8));
         await Tab.ProposeAsync("read", value);
         await Tab.AssertOutcomeAsync("read = ", "committed");
 
         await Tab.RowOf(leader).Locator("button.entry", new LocatorLocatorOptions { HasText = "read = " }).PressAsync("Enter");
 
-        await Expect(Tab.Page.Locator("#entry")).ToHaveTextAsync(new Regex($@"^Entry \d+ of term \d+, committed: .*{value}"));
+        await Expect(Tab.Page.Locator("#entry")).ToHaveTextAsync(new Regex($@"^Entry \d+ of term \d+, committed: set read = ""{value}""$"));
         var labels = await Tab.Page.Locator("button.entry").AllTextContentsAsync();
         var legend = (await Tab.Page.Locator(".kinds dt").AllTextContentsAsync()).SelectMany(terms => terms.Split(", "));
         Assert.Empty(labels.Where(label => !label.Contains(" = ")).Except(legend));
