@@ -70,13 +70,13 @@ internal static class ClusterCommand
         await using var dashboard = hasDashboard ? await ClusterDashboard.StartAsync(nodes, dashboardPort) : null;
         certificates?.Create(nodes.Select(node => node.Name));
         using var cluster = LocalCluster.Start(dashboard?.Nodes ?? nodes, OnOutput);
-        dashboard?.Watch(cluster);
         var address = dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n";
         var hints = new LocalHints(nodes, certificates);
         await using var session = ClusterConnection.Start(
             [.. nodes.Select(node => node.Contact)], ClientTimeout, certificates?.LoadOperator());
         try
         {
+            dashboard?.Watch(cluster);
             Console.WriteLine($"{address}{hints.Roles}Ctrl-C stops the nodes.");
             await ShowAsync(cluster, session.Client, hints, redraws: !passOutput && !Console.IsOutputRedirected, stop.Token);
         }

@@ -125,7 +125,7 @@ internal sealed class ClusterControls : IAsyncDisposable
 
         change();
         var reach = CurrentReach();
-        ClusterPicture.Record(_chronicle, _reach, reach);
+        ClusterPicture.Record(_chronicle, _reach, reach, _isStopping);
         _reach = reach;
         foreach (var away in reach.Nodes.Except(reach.Answering))
         {

@@ -48,13 +48,13 @@ internal static class ClusterPicture
         string.Join('\n', [Headline.Of(cluster, speed: 1), .. cluster.Nodes.Select(node => Sentence(node.Name, Words(node)))]);
 
     /// <summary>Adds what has changed between two moments to the chronicle.</summary>
-    public static void Record(Chronicle chronicle, ClusterReach before, ClusterReach now)
+    public static void Record(Chronicle chronicle, ClusterReach before, ClusterReach now, bool isStopping)
     {
         foreach (var (was, node) in before.Nodes.Zip(now.Nodes))
         {
             if (NodeWords.StateChange(was, node) is { } state)
             {
-                chronicle.Add(Sentence(node.Name, state), isError: node.State is NodeState.Ended or NodeState.Down);
+                chronicle.Add(Sentence(node.Name, state), isError: !isStopping && node.State is NodeState.Ended or NodeState.Down);
             }
 
             if (NodeWords.RoleChange(was, node) is { } role)
