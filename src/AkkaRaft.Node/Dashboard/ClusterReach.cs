@@ -5,7 +5,7 @@ using AkkaRaft.Node.Observer;
 namespace AkkaRaft.Node.Dashboard;
 
 /// <summary>Who reaches whom at one moment, and who can therefore lead.</summary>
-/// <remarks>A member that another command has started is outside the dashboard's view. It is assumed to be reachable.</remarks>
+/// <remarks>A member that another command has started is outside the dashboard's view. Only a leader can tell whether it answers.</remarks>
 internal sealed class ClusterReach(IReadOnlyList<NodeFacts> nodes, IReadOnlyCollection<Link> cut)
 {
     public IReadOnlyList<NodeFacts> Nodes => nodes;
@@ -16,7 +16,7 @@ internal sealed class ClusterReach(IReadOnlyList<NodeFacts> nodes, IReadOnlyColl
 
     /// <summary>The leader that can commit. A server may still think that it leads, although a majority is gone or has moved on.</summary>
     public NodeFacts? Leader => Answering
-        .Where(node => node.Server!.Role == RaftRole.Leader && HasQuorum(node, other => other.Term <= node.Server.Term))
+        .Where(node => node.Server!.Role == RaftRole.Leader && HasQuorum(node, other => other.Server!.Term <= node.Server.Term))
         .MaxBy(node => node.Server!.Term);
 
     /// <summary>The server with the most up-to-date log, which best knows the members. Null if none has reported yet.</summary>
@@ -40,20 +40,24 @@ internal sealed class ClusterReach(IReadOnlyList<NodeFacts> nodes, IReadOnlyColl
         node.Server?.History == Latest?.History && !Answering.Any(other => other.Server!.WithoutData.Contains(node.Name));
 
     /// <summary>Whether a node reaches a majority of its voters, counting only those that would agree.</summary>
-    public bool HasQuorum(NodeFacts node, Func<ServerView, bool> agrees)
+    public bool HasQuorum(NodeFacts node, Func<NodeFacts, bool> agrees)
     {
         var own = node.Server!;
         var reached = own.Voters.Union(own.OutgoingVoters).Where(voter => Reaches(node, voter) && Counts(voter));
         var members = new ClusterConfiguration(Ids(own.Voters), Ids(own.OutgoingVoters), [], []);
         return own.Voters.Count > 0 && Quorum.IsMajority(members, Ids(reached));
 
-        bool Counts(string voter) =>
-            Answering.FirstOrDefault(other => other.Name == voter) is not { } seen || (HasData(seen) && agrees(seen.Server!));
+        bool Counts(string voter) => Answering.FirstOrDefault(other => other.Name == voter) is { } seen
+            ? HasData(seen) && agrees(seen)
+            : own.Hears.Contains(voter);
     }
 
-    /// <summary>Whether a node reaches a majority in which no log is more up-to-date than its own (Raft paper, section 5.4.1).</summary>
-    public bool CanWin(NodeFacts node) =>
-        HasQuorum(node, other => (other.LastTerm, other.LastIndex).CompareTo((node.Server!.LastTerm, node.Server.LastIndex)) <= 0);
+    /// <summary>Whether a candidate's log is at least as up-to-date as a voter's (Raft paper, section 5.4.1).</summary>
+    public static bool IsUpToDate(NodeFacts candidate, NodeFacts voter) =>
+        (candidate.Server!.LastTerm, candidate.Server.LastIndex).CompareTo((voter.Server!.LastTerm, voter.Server.LastIndex)) >= 0;
+
+    /// <summary>The members that a restarted node waits for in vain. Until it gives up, it neither votes nor campaigns.</summary>
+    public IEnumerable<string> AwaitedBy(NodeFacts node) => node.Server!.WaitsFor.Where(name => IsOutside(name) || !Reaches(node, name));
 
     private static List<ServerId> Ids(IEnumerable<string> names) => [.. names.Select(name => new ServerId(name))];
 }

@@ -16,7 +16,8 @@ internal static class Headline
     private static string StateOf(ClusterReach cluster)
     {
         var voters = cluster.Answering.Where(node => cluster.Voters.Contains(node.Name)).ToList();
-        var count = $"{voters.Count} of {cluster.Voters.Count} servers {(voters.Count == 1 ? "answers" : "answer")}";
+        var servers = cluster.Voters.Count == 1 ? "server" : "servers";
+        var count = $"{voters.Count} of {cluster.Voters.Count} {servers} {(voters.Count == 1 ? "answers" : "answer")}";
         if (cluster.Leader is { } leader)
         {
             var cutOff = voters.Where(node => !cluster.Reaches(leader, node.Name)).ToList();
@@ -43,22 +44,27 @@ internal static class Headline
         }
 
         var connected = voters.FindAll(node => cluster.HasData(node) && cluster.HasQuorum(node, _ => true));
-        return connected.Count == 0
-            ? $"No quorum: {count}, {WhyNoQuorum(cluster, voters)}. {FateOfWrites(cluster)}"
-            : $"No leader in term {newest.Term}. {count}{Outlook(cluster, connected)}.";
+        if (connected.Count > 0)
+        {
+            return $"No leader in term {newest.Term}. {count}{Outlook(cluster, connected)}.";
+        }
+
+        // Members outside the dashboard's view may or may not complete a quorum.
+        return cluster.Voters.Any(cluster.IsOutside)
+            ? $"No leader in term {newest.Term}. {count}, {WhyNoQuorum(cluster, voters)}."
+            : $"No quorum: {count}, {WhyNoQuorum(cluster, voters)}. {FateOfWrites(cluster)}";
     }
 
     private static string WhyNoQuorum(ClusterReach cluster, List<NodeFacts> voters)
     {
         var majority = Quorum.Majority(cluster.Voters.Count);
-        var present = voters.Count + cluster.Voters.Count(cluster.IsOutside);
         var withoutData = voters.FindAll(node => !cluster.HasData(node));
-        if (present < majority)
+        if (voters.Count < majority)
         {
             return $"and {majority} are needed";
         }
 
-        if (present - withoutData.Count < majority)
+        if (voters.Count - withoutData.Count < majority)
         {
             return $"but {Names(withoutData)} {(withoutData.Count == 1 ? "lacks" : "lack")} the cluster's data";
         }
@@ -75,7 +81,7 @@ internal static class Headline
     /// <summary>Promises an election only if one of the servers that reach a majority may campaign, and would win.</summary>
     private static string Outlook(ClusterReach cluster, List<NodeFacts> connected)
     {
-        var winners = connected.FindAll(cluster.CanWin);
+        var winners = connected.FindAll(node => cluster.HasQuorum(node, voter => ClusterReach.IsUpToDate(node, voter)));
         if (winners.Count == 0)
         {
             return $", but only {Names(connected)} can reach a majority, and others have more recent logs";
@@ -87,10 +93,13 @@ internal static class Headline
             return $", but {Names(winners)} {(winners.Count == 1 ? "is" : "are")} unhealthy";
         }
 
-        var awaited = healthy.SelectMany(node => node.Server!.WaitsFor).Where(name => !cluster.Reaches(healthy[0], name));
-        return healthy.TrueForAll(node => node.Server!.WaitsFor.Count > 0) && awaited.Any()
-            ? $", but after their restart they first wait for {Names(awaited.Distinct().Order())}"
-            : ": an election follows";
+        var awaited = cluster.Answering.SelectMany(cluster.AwaitedBy).Distinct().Order();
+        return healthy.Exists(CanWinNow) ? ": an election follows" : $", but after their restart they first wait for {Names(awaited)}";
+
+        bool CanWinNow(NodeFacts node) =>
+            IsFree(node) && cluster.HasQuorum(node, voter => IsFree(voter) && ClusterReach.IsUpToDate(node, voter));
+
+        bool IsFree(NodeFacts node) => !cluster.AwaitedBy(node).Any();
     }
 
     private static string Names(IEnumerable<NodeFacts> nodes) => Names(nodes.Select(node => node.Name));

@@ -40,6 +40,9 @@ internal sealed record ServerView(RaftRole Role, long Term, string? Leader, long
     /// <summary>The voters that do not count toward a quorum, because they have lost their data.</summary>
     public IReadOnlyList<string> WithoutData { get; init; } = [];
 
+    /// <summary>On a leader, the members that have replied within an election timeout.</summary>
+    public IReadOnlyList<string> Hears { get; init; } = [];
+
     /// <summary>The members that this server waits for after a restart, before it campaigns.</summary>
     public IReadOnlyList<string> WaitsFor { get; init; } = [];
 

@@ -90,6 +90,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings, Sl
     private Reading Read(ProtocolView server, NodeOrder order)
     {
         var members = server.Configuration;
+        var electionTimeout = settings.Protocol.ElectionTimeoutMax;
         var view = new ServerView(
             server.Role, server.CurrentTerm.Value, server.Leader?.Value, server.LastLogIndex.Value, server.LastLogTerm.Value,
             Names(members.Voters))
@@ -100,10 +101,11 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings, Sl
             OutgoingVoters = Names(members.OutgoingVoters),
             Learners = Names(members.Learners),
             WithoutData = Names(server.MembersWithoutData),
+            Hears = Names(server.Progress.Where(member => member.SinceContact < electionTimeout).Select(member => member.Id)),
             WaitsFor = server.GuardAllowsCampaign ? [] : Names(server.AwaitedVoters.Union(server.UnheardWitnesses)),
             Problem = ProblemOf(server),
             UntilElection = (server.ElectionDeadline - network.Scheduler.HighResMonotonicClock).TotalMilliseconds,
-            ElectionTimeout = settings.Protocol.ElectionTimeoutMax.TotalMilliseconds,
+            ElectionTimeout = electionTimeout.TotalMilliseconds,
             Transit = network.Transit.TotalMilliseconds,
         };
         var outcomes =

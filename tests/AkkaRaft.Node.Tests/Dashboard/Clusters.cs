@@ -11,7 +11,7 @@ internal static class Clusters
     /// <summary>Builds a cluster of node1, node2 and so on.</summary>
     /// <param name="nodes">
     /// The nodes, separated by commas. Each has a role and a term, and then any of: a state, <c>of=N</c> for its leader, <c>log=N</c> for
-    /// its last index, <c>voters=123</c>, <c>old=123</c>, <c>waits=N</c>, <c>empty</c> and <c>sick</c>.
+    /// its last index, <c>voters=123</c>, <c>old=123</c>, <c>waits=N</c>, <c>hears=N</c>, <c>empty</c> and <c>sick</c>.
     /// </param>
     /// <param name="cut">The cut links, such as <c>12 13</c>.</param>
     public static ClusterReach Of(string nodes, string cut = "")
@@ -32,6 +32,7 @@ internal static class Clusters
         {
             History = words.Contains("empty") ? 0 : 7,
             OutgoingVoters = Names("old"),
+            Hears = Names("hears"),
             WaitsFor = Names("waits"),
             Problem = words.Contains("sick") ? "is unhealthy: its disk is full" : null,
         };

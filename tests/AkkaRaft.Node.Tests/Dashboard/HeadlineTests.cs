@@ -5,7 +5,7 @@ namespace AkkaRaft.Node.Tests.Dashboard;
 public sealed class HeadlineTests
 {
     [Theory]
-    [InlineData("leader 1", "", "node1 leads in term 1. 1 of 1 servers answers.")]
+    [InlineData("leader 1", "", "node1 leads in term 1. 1 of 1 server answers.")]
     [InlineData("leader 2, follower 2 of=1, follower 2 of=1", "", "node1 leads in term 2. 3 of 3 servers answer.")]
     [InlineData("leader 2, follower 2 of=1, follower 2 paused", "", "node1 leads in term 2. 2 of 3 servers answer.")]
     [InlineData("leader 2, follower 2 of=1, follower 2 of=1", "23", "node1 leads in term 2. 3 of 3 servers answer.")]
@@ -21,7 +21,7 @@ public sealed class HeadlineTests
     [InlineData("leader 5 starting, leader 6, follower 6 of=2", "", "node2 leads in term 6. 2 of 3 servers answer.")]
     [InlineData("leader 2 voters=12, follower 2 of=1 voters=12, follower 2 of=1", "", "node1 leads in term 2. 2 of 2 servers answer.")]
     [InlineData(
-        "leader 2 voters=1234, follower 2 of=1 voters=1234, follower 2 killed", "",
+        "leader 2 voters=1234 hears=24, follower 2 of=1 voters=1234, follower 2 killed", "",
         "node1 leads in term 2. 2 of 4 servers answer. The dashboard does not see node4.")]
     [InlineData(
         "follower 3 of=4 voters=1234, follower 3 of=4 voters=1234, follower 3 of=4 voters=1234", "",
@@ -49,7 +49,7 @@ public sealed class HeadlineTests
         "2 of 3 servers answer, but node2 lacks the cluster's data. Writes are rejected.")]
     [InlineData(
         "precandidate 1 voters=1 old=123, follower 1 killed, follower 1 killed", "",
-        "1 of 1 servers answers, but a change of members also needs the old majority. Writes are rejected.")]
+        "1 of 1 server answers, but a change of members also needs the old majority. Writes are rejected.")]
     public void Without_a_quorum_it_says_why_and_what_happens_to_a_write(string nodes, string cut, string expected) =>
         Assert.Equal($"No quorum: {expected}", Headline.Of(Clusters.Of(nodes, cut), speed: 1));
 
@@ -66,6 +66,12 @@ public sealed class HeadlineTests
         "follower 1 waits=3, follower 1 waits=3, leader 1 killed", "",
         "1. 2 of 3 servers answer, but after their restart they first wait for node3.")]
     [InlineData("follower 1 waits=3, follower 1 waits=3, follower 1", "", "1. 3 of 3 servers answer: an election follows.")]
+    [InlineData(
+        "follower 1 waits=2, follower 1 waits=1, follower 1", "12",
+        "1. 3 of 3 servers answer, but after their restart they first wait for node1 and node2.")]
+    [InlineData(
+        "precandidate 2 voters=12345, leader 2 voters=12345 hears=1, follower 2 killed", "",
+        "2. 2 of 5 servers answer, and 3 are needed. The dashboard does not see node4 and node5.")]
     public void It_promises_an_election_only_if_a_server_can_win(string nodes, string cut, string expected) =>
         Assert.Equal($"No leader in term {expected}", Headline.Of(Clusters.Of(nodes, cut), speed: 1));
 
