@@ -14,6 +14,7 @@ internal sealed class ClusterControls : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly OpenPages _pages;
     private readonly Chronicle _chronicle;
+    private readonly ChangeRecorder _changes;
     private readonly OpenProposals _proposals;
     private readonly WatchedNode[] _watched;
     private readonly NodeChannel[] _channels;
@@ -31,6 +32,7 @@ internal sealed class ClusterControls : IAsyncDisposable
     {
         _pages = new OpenPages(() => IsOpen);
         _chronicle = new Chronicle(_pages);
+        _changes = new ChangeRecorder(_chronicle);
         _proposals = new OpenProposals(_chronicle);
         _watched = [.. nodes.Select(node => new WatchedNode(node.Name))];
         _reach = CurrentReach();
@@ -125,7 +127,7 @@ internal sealed class ClusterControls : IAsyncDisposable
 
         change();
         var reach = CurrentReach();
-        ClusterPicture.Record(_chronicle, _reach, reach, _isStopping);
+        _changes.Record(_reach, reach, _isStopping);
         _reach = reach;
         foreach (var away in reach.Nodes.Except(reach.Answering))
         {

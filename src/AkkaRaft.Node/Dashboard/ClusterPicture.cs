@@ -45,36 +45,7 @@ internal static class ClusterPicture
 
     /// <summary>Says as text why there is no leader yet. It has nothing from the store, so it needs no login.</summary>
     public static string WhyNoLeader(ClusterReach cluster) =>
-        string.Join('\n', [Headline.Of(cluster, speed: 1), .. cluster.Nodes.Select(node => Sentence(node.Name, Words(node)))]);
-
-    /// <summary>Adds what has changed between two moments to the chronicle.</summary>
-    public static void Record(Chronicle chronicle, ClusterReach before, ClusterReach now, bool isStopping)
-    {
-        foreach (var (was, node) in before.Nodes.Zip(now.Nodes))
-        {
-            if (NodeWords.StateChange(was, node) is { } state)
-            {
-                chronicle.Add(Sentence(node.Name, state), isError: !isStopping && node.State is NodeState.Ended or NodeState.Down);
-            }
-
-            if (NodeWords.RoleChange(was, node) is { } role)
-            {
-                chronicle.Add(Sentence(node.Name, role));
-            }
-        }
-
-        foreach (var link in now.Cut.Except(before.Cut))
-        {
-            chronicle.Add($"The link between {link.One} and {link.Other} is cut.");
-        }
-
-        foreach (var link in before.Cut.Except(now.Cut))
-        {
-            chronicle.Add($"The link between {link.One} and {link.Other} is healed.");
-        }
-    }
-
-    private static string Sentence(string name, string words) => $"{name} {words.TrimEnd('.')}.";
+        string.Join('\n', [Headline.Of(cluster, speed: 1), .. cluster.Nodes.Select(node => NodeWords.Sentence(node, Words(node)))]);
 
     private static string Words(NodeFacts node) => node.Server is { History: 0, Problem: { } waiting } ? waiting : NodeWords.StateOf(node);
 }

@@ -39,6 +39,8 @@ internal static class NodeWords
         _ => node.Reason!,
     };
 
+    public static string Sentence(NodeFacts node, string words) => $"{node.Name} {words.TrimEnd('.')}.";
+
     /// <summary>Returns the news about a node's process, without its name, or null if there is none.</summary>
     public static string? StateChange(NodeFacts before, NodeFacts node) => (before.State, node.State) switch
     {
@@ -63,7 +65,6 @@ internal static class NodeWords
             { Role: RaftRole.Leader } now => $"leads in term {now.Term}",
             { Role: RaftRole.Candidate } now => $"campaigns in term {now.Term}",
             _ when was?.Role == RaftRole.Leader => "is no longer the leader",
-            { Role: RaftRole.PreCandidate } when was?.Role != RaftRole.PreCandidate => "has no leader and starts a pre-vote",
             _ => null,
         };
     }
