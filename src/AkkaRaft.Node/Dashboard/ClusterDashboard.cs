@@ -116,17 +116,18 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private Task RequireOpenAsync(HttpContext context, RequestDelegate next)
     {
-        switch (_controls.Access)
+        var access = _controls.Access;
+        if (access is { IsEnabled: false })
         {
-            case null:
-                context.Response.Headers["Refresh"] = "1";
-                var why = $"The dashboard opens once the nodes have a leader.\n\n{_controls.WhyNoLeader()}\n";
-                return RefuseAsync(context, why, StatusCodes.Status503ServiceUnavailable);
-            case { IsEnabled: true }:
-                return RefuseAsync(context, ClusterControls.Closed);
-            default:
-                return next(context);
+            return next(context);
         }
+
+        // A browser then shows the dashboard as soon as it opens.
+        context.Response.Headers["Refresh"] = "1";
+        var notYet = $"The dashboard opens once the nodes have a leader.\n\n{_controls.WhyNoLeader()}\n";
+        return access is null
+            ? RefuseAsync(context, notYet, StatusCodes.Status503ServiceUnavailable)
+            : RefuseAsync(context, ClusterControls.Closed);
     }
 
     private static Task RefuseAsync(HttpContext context, string why, int status = StatusCodes.Status403Forbidden)

@@ -85,7 +85,7 @@ public sealed class DashboardAuthenticationTests
     }
 
     [FactWith(SystemPackage.Chromium)]
-    public async Task An_open_page_is_cleared_and_says_why()
+    public async Task An_open_page_is_cleared_and_says_why_until_authentication_is_off_again()
     {
         await using var cluster = new ClusterProcess(nodes: 1);
         await cluster.StartAsync();
@@ -99,6 +99,9 @@ public sealed class DashboardAuthenticationTests
 
         await visitor.Locator("#logs").WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await visitor.GetByText("has authentication on").WaitForAsync();
+
+        await cluster.PostAsync("auth/disable", new { });
+        await visitor.GetByText("node1 leads in term").First.WaitForAsync();
     }
 
     private static HttpClient ClientOf(ClusterProcess cluster, string? login) => new()
