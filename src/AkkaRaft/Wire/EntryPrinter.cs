@@ -10,6 +10,7 @@ namespace AkkaRaft.Wire;
 internal sealed class EntryPrinter(PayloadCodec codec)
 {
     public const string CommandKind = "command";
+    public const string TimeKind = "time";
     public const string TimerKind = "timer";
 
     /// <summary>
@@ -28,7 +29,7 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             ConfigurationChange change => Own("members", new() { ["members"] = $"{change.Configuration}" }),
             OpenSession open => Own("open-session", new() { ["timeoutSeconds"] = open.Timeout.TotalSeconds }),
             CloseSession => Own("close-session", []),
-            TimeEntry time => Own("time", new() { ["elapsedSeconds"] = time.Elapsed.TotalSeconds }),
+            TimeEntry time => Own(TimeKind, new() { ["elapsedSeconds"] = time.Elapsed.TotalSeconds }),
             FireTimer => Own(TimerKind, []),
             HandlerChange(var name, var action, var position) =>
                 Own("event-handler", new() { ["name"] = name, ["action"] = $"{action}", ["position"] = position }),

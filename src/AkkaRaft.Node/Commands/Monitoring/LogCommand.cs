@@ -18,7 +18,7 @@ namespace AkkaRaft.Node.Commands.Monitoring;
 /// <summary>The command <c>log</c>, which prints entries from a running server or from a data directory.</summary>
 internal sealed class LogCommand
 {
-    private const long DefaultCount = 20;
+    private const int DefaultCount = 20;
     private const string TimeFormat = "yyyy-MM-dd HH:mm:ssZ";
 
     private readonly Argument<string?> _directory =
@@ -67,7 +67,8 @@ internal sealed class LogCommand
         var proof = await call.Store.Connection.ProveAsync(source.Contact, CancellationToken.None);
         var range = RangeOf(call, status.CompactedIndex, status.LastLogIndex);
         var request = range with { Token = proof, Entity = call.Entity ?? "" };
-        var entries = call.Client.ReadLogAsync(source.Contact, request, CancellationToken.None);
+        var entries = EntriesIn(call, range, status.CompactedIndex, (first, last) =>
+            call.Client.ReadLogAsync(source.Contact, request with { From = first, To = last }, CancellationToken.None));
         try
         {
             if (call.Entity is null)
@@ -145,11 +146,7 @@ internal sealed class LogCommand
         var state = journal.State;
         var range = RangeOf(call, state.LastIncludedIndex, state.LastIndex);
         var printer = new EntryPrinter(new PayloadCodec(call.Client.System, allowJson: false));
-        var times = new BatchTime();
-        var entries = state.Entries.Select(entry => (Entry: entry, Ticks: times.TicksOf(entry)))
-            .Where(timed => timed.Entry.Index >= range.From && timed.Entry.Index <= range.To)
-            .Select(timed => printer.Describe(timed.Entry) with { UtcTicks = timed.Ticks });
-        await PrintAsync(call, identity.Server, entries.ToAsyncEnumerable(), status: null);
+        await PrintAsync(call, identity.Server, EntriesIn(call, range, state.LastIncludedIndex, Read), status: null);
         if (!call.Json && state.LastIndex > state.LastIncludedIndex)
         {
             TextOutput.Note("akkaraft: A data directory does not say which entries are committed, or which commands were refused.");
@@ -160,7 +157,22 @@ internal sealed class LogCommand
             var verdict = journal.IsOnlyUnreadable ? "unreadable" : "damaged";
             throw new NodeException($"The journal is {verdict}, so entries may be missing: {error}", ExitCodes.Failure);
         }
+
+        IAsyncEnumerable<RaftLogEntry> Read(LogIndex first, LogIndex last)
+        {
+            var times = new BatchTime();
+            return state.Entries.Select(entry => (Entry: entry, Ticks: times.TicksOf(entry)))
+                .Where(timed => timed.Entry.Index >= first && timed.Entry.Index <= last)
+                .Select(timed => printer.Describe(timed.Entry) with { UtcTicks = timed.Ticks })
+                .ToAsyncEnumerable();
+        }
     }
+
+    /// <summary>Without a first index, the text goes back until it has its usual number of lines.</summary>
+    private IAsyncEnumerable<RaftLogEntry> EntriesIn(ClientCall call, ReadLogRequest range, LogIndex discarded, FoldedLog.Reader read) =>
+        call.Json || call.Entity is not null || call.Get(_from) is not null
+            ? read(range.From, range.To)
+            : FoldedLog.TailAsync(read, discarded.Next, range.To, DefaultCount);
 
     private ReadLogRequest RangeOf(ClientCall call, LogIndex discarded, LogIndex last)
     {
@@ -201,13 +213,14 @@ internal sealed class LogCommand
         }
 
         var isCut = false;
-        await foreach (var entry in entries)
+        await foreach (var (first, entry) in FoldedLog.LinesAsync(entries))
         {
+            var run = first < entry.Index ? $"  (entries {first} to {entry.Index} all advance a clock)" : "";
             var time = TimeOf(entry)?.ToString(TimeFormat, CultureInfo.InvariantCulture) ?? "-";
             var position = $"{entry.Index.Value,8}  {time.PadRight(TimeFormat.Length)}  term {entry.Term}";
             var words = EntryWords.LineOf(entry);
             isCut |= words.Contains(EntryWords.CutMark, StringComparison.Ordinal);
-            TextOutput.Print($"{position}  {words}{NoteOn(entry, status)}");
+            TextOutput.Print($"{position}  {words}{run}{NoteOn(entry, status)}");
         }
 
         if (isCut)
