@@ -10,7 +10,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Observer;
 
-/// <summary>Describes log entries for the dashboard. The page has a legend of the labels that a newcomer meets.</summary>
+/// <summary>Describes log entries for the dashboard. An entry is labelled with its words, or with a term from the legend.</summary>
 internal sealed class EntryViews(PayloadCodec codec)
 {
     private const int MaxLabel = 60;
@@ -23,23 +23,22 @@ internal sealed class EntryViews(PayloadCodec codec)
 
     public EntryView Of(LogEntry entry) => _views.GetValue(entry, ViewOf);
 
-    private static string LabelOf(object command) => command switch
+    private static string? LabelOf(object command) => command switch
     {
         StoreRequest request => LabelOf(request.Body),
         PutRequest put => $"{ValueBytes.Of(put.Key)} = {ValueBytes.Of(put.Value)}",
-        DeleteRangeRequest delete => $"delete {ValueBytes.Of(delete.Key)}{(delete.RangeEnd.IsEmpty ? "" : "…")}",
-        TxnRequest { Success: [var only] } txn when ((object?)only.RequestPut ?? only.RequestDeleteRange) is { } write =>
-            (txn.Compare.Count > 0 ? "if: " : "") + LabelOf(write),
-        TxnRequest => "transaction",
-        GrantLease or KeepLeaseAlive or KeepLeasesAlive or RevokeLease => "lease",
+        TxnRequest { Compare: [], Success: [{ RequestPut: { } put }] } => LabelOf(put),
         PublishMember => "address",
-        _ => command.GetType().Name,
+        _ => null,
     };
 
-    private EntryView ViewOf(LogEntry entry) =>
-        new(entry.Index.Value, entry.Term.Value, Shortened(LabelOf(entry.Payload), MaxLabel), EntryWords.LineOf(entry, codec));
+    private EntryView ViewOf(LogEntry entry)
+    {
+        var words = EntryWords.LineOf(entry, codec);
+        return new EntryView(entry.Index.Value, entry.Term.Value, Shortened(LabelOf(entry.Payload) ?? words, MaxLabel), words);
+    }
 
-    private string LabelOf(EntryPayload payload) => payload switch
+    private string? LabelOf(EntryPayload payload) => payload switch
     {
         NoOp => "no-op",
         ConfigurationChange => "members",
@@ -47,18 +46,12 @@ internal sealed class EntryViews(PayloadCodec codec)
         TimeEntry => "time",
         CompareStates => "compare",
         DigestEntry => "digest",
-        Resync => "resync",
-        FireTimer => "timer",
-        HandlerChange change => $"handler {change.Handler}",
-        SkipEntry { Error: not null } failed => $"fail {failed.Skipped}",
-        SkipEntry skip => $"skip {skip.Skipped}",
-        ActivateVersion activate => $"version {activate.Version}",
         SessionCommand command => LabelOf(command.Command),
         Command command => LabelOf(command),
-        _ => payload.GetType().Name,
+        _ => null,
     };
 
-    private string LabelOf(Command command)
+    private string? LabelOf(Command command)
     {
         try
         {
@@ -67,7 +60,7 @@ internal sealed class EntryViews(PayloadCodec codec)
         catch (SerializationException)
         {
             // A command from a newer version of the store. The state machine reports the error.
-            return "unknown";
+            return null;
         }
     }
 }
