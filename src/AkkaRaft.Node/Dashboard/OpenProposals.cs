@@ -63,8 +63,7 @@ internal sealed class OpenProposals(Chronicle chronicle)
         (Outcome.Unknown, null) => $"Unknown: {proposal.Write} may or may not be committed. {proposal.Detail}",
         (Outcome.Unknown, { } entry) => $"Unknown: {proposal.Write} is entry {entry.Index} of term {entry.Term}, which may be committed"
             + $" or replaced. {proposal.Detail}",
-        (Outcome.Committed, _) => $"Committed at index {proposal.Index}: {proposal.Write}{(proposal.Detail.Length > 0 ? ". " : "")}"
-            + proposal.Detail,
+        (Outcome.Committed, _) => $"Committed at index {proposal.Index}: {proposal.Write}",
         (Outcome.Lost, _) =>
             $"Not committed: {proposal.Write}. A later leader has committed a log without its entry {proposal.Index}.",
         _ => $"Rejected: {proposal.Write}. {proposal.Detail}",

@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.KeyValue.Client;
+using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.Wire;
 
@@ -35,7 +35,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings, Sl
         {
             Server = read.Server.Problem is null ? read.Server : await ExplainAsync(read.Server, cancellation),
             Log = order.Watched ? new LogView(read.Entries.ConvertAll(_entries.Of), read.Server.Commit, read.Discarded) : null,
-            Proposals = read.Outcomes.ConvertAll(WithCaveat),
+            Proposals = [.. (await Task.WhenAll(read.Outcomes.Select(each => ConfirmAsync(each, cancellation)))).OfType<ProposalReport>()],
         };
     }
 
@@ -80,11 +80,26 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings, Sl
         _ => server,
     };
 
-    /// <summary>A log shows that a write is committed, but not what the store has answered.</summary>
-    private ProposalReport WithCaveat(ProposalReport report) =>
-        report.Outcome == Outcome.Committed && LocalStore.Of(system).Status().IsOutOfSpace
-            ? report with { Detail = "The store is out of space, so it may have refused the write." }
-            : report;
+    /// <summary>Adds what the store has made of a committed write. Returns null if this server cannot tell.</summary>
+    private async Task<ProposalReport?> ConfirmAsync(ProposalReport report, CancellationToken cancellation)
+    {
+        if (report.Outcome != Outcome.Committed)
+        {
+            return report;
+        }
+
+        var index = new LogIndex(report.Index);
+        return (await AskAsync<StatusAnswer>(_raft, new ReadLogRequest(index, index), cancellation))?.Log?.Entries switch
+        {
+            not [{ Outcome: not LogReader.UnknownOutcome }] => null,
+            [{ Error: null, Outcome: "" }] => report,
+            [var refused] => report with
+            {
+                Outcome = Outcome.Rejected,
+                Detail = $"Its entry {index} changed nothing ({refused.Error ?? refused.Outcome}).",
+            },
+        };
+    }
 
     /// <summary>This runs in the server's actor, so it leaves the description of entries to the caller.</summary>
     private Reading Read(ProtocolView server, NodeOrder order)

@@ -100,6 +100,24 @@ public sealed class DashboardProposalTests(DashboardFixture dashboard) : IClassF
     }
 
     [FactWith(SystemPackage.Chromium)]
+    public async Task A_write_that_the_store_refuses_is_rejected_although_its_answer_is_lost()
+    {
+        await using var cluster = await DashboardCluster.StartAsync(TestCluster.NoElections);
+        var tab = await cluster.OpenAsync();
+        var follower = DashboardTab.Others(await tab.AwaitLeaderAsync())[0];
+        (await cluster.RunAsync("limits", "--quota", "1KiB", "--timeout", "40")).AssertSucceeded();
+        await tab.StopTimeAsync();
+        await tab.ProposeAsync("full", new string('x', 3000), follower);
+        await Expect(tab.LinesWith("full = ")).ToContainTextAsync("is entry");
+
+        await tab.ClickAsync($"Kill {follower}");
+        await tab.RunTimeAsync();
+
+        await tab.AssertOutcomeAsync("full = ", "rejected");
+        await Expect(tab.LinesWith("full = ")).ToContainTextAsync("changed nothing (refused: ");
+    }
+
+    [FactWith(SystemPackage.Chromium)]
     public async Task A_proposal_that_dies_with_its_leader_is_not_committed_and_each_retry_has_its_own_outcome()
     {
         var leader = await Tab.AwaitLeaderAsync();

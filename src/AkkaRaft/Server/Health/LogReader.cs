@@ -10,6 +10,8 @@ namespace AkkaRaft.Server;
 /// <summary>Reads pages of the log for operators. A page is small, because it is made on the server's thread.</summary>
 internal sealed class LogReader(RaftSettings settings, ServerContext server, StateMachineFactory stateMachines)
 {
+    public const string UnknownOutcome = "this server does not know the result";
+
     private const int MaxEntries = 256;
 
     /// <summary>The most entries that one request looks at. Passing over another entity's command takes only a comparison.</summary>
@@ -21,8 +23,6 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
 
     /// <summary>The most bytes that one UTF-16 character takes in UTF-8.</summary>
     private const int MaxBytesPerCharacter = 3;
-
-    private const string UnknownOutcome = "this server does not know the result";
 
     private readonly EntryPrinter _printer = new(stateMachines.Codec);
 
