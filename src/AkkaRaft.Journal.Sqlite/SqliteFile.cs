@@ -198,7 +198,7 @@ internal static class SqliteFile
         }
         catch (SqliteException failure) when (IsDamage(failure))
         {
-            throw new DataDamagedException($"The journal {file} is damaged: {failure.Message}.", failure);
+            throw new DataDamagedException($"The journal {file} is damaged: {failure.Message.TrimEnd('.')}.", failure);
         }
     }
 
