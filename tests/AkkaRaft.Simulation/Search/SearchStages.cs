@@ -49,7 +49,7 @@ internal static class SearchStages
     /// <summary>Here n3 lacks two entries. Only a snapshot in two chunks has them on n1, and n2 has its whole log.</summary>
     public static Stage Lagging(Script script)
     {
-        var compacts = Plain with { SnapshotEntries = 4, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 48 };
+        var compacts = Plain with { SnapshotEntries = 4, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 56 };
         var stage = script.Stage(3, optionsOf: index => index == 0 ? compacts : Plain, clients: 0);
         stage.World.LatestBuild = Build.First with { LatestVersion = 2 };
         var leader = Elect(stage).Servers[0];
@@ -57,7 +57,7 @@ internal static class SearchStages
         stage.World.Developer.Propose(leader, new OpenSession(TimeSpan.FromHours(1), new SessionId(1)));
         stage.World.Network.Request(Command(stage, act: null), leader.Index);
         stage.Await(() => leader.Core!.LastIncludedIndex.Value == 4, Duration.Second, "the leader has compacted its log");
-        stage.Check(leader.Core!.Snapshot!.SizeBytes is > 48 and <= 96, "the snapshot has two chunks");
+        stage.Check(leader.Core!.Snapshot!.SizeBytes is > 56 and <= 112, "the snapshot has two chunks");
         stage.Rejoin(stage.Servers[2]);
         return stage;
     }
