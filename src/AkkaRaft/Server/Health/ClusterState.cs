@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Server;
 
@@ -14,7 +15,7 @@ internal sealed record ClusterState(string? ClusterId, ServerId? Leader, Term Te
     /// <summary>The status that best knows the members: the leader's, if there is one. Null if no server runs.</summary>
     public RaftStatus? Best { get; private init; }
 
-    public int Majority => (Voters / 2) + 1;
+    public int Majority => Quorum.Majority(Voters);
 
     public bool HasQuorum => Voters > 0 && Math.Max(Answering, InContact) >= Majority;
 
@@ -116,7 +117,7 @@ internal sealed record ClusterState(string? ClusterId, ServerId? Leader, Term Te
     private static bool StillLeads(RaftStatus leader, List<RaftStatus> up)
     {
         var voters = VotersOf(leader);
-        var majority = (voters.Count / 2) + 1;
+        var majority = Quorum.Majority(voters.Count);
         if (voters.Except(leader.UnresponsiveMembers).Count() < majority)
         {
             return false;
