@@ -51,7 +51,7 @@ internal static class SpecConfiguration
     private static readonly Config Isolation = ConfigurationFactory.ParseString("""
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", public-hostname = "", port = 0, public-port = 0 }
         akka.cluster.seed-nodes = []
-        akka-raft { join = off, discovery = static, backup-directory = "" }
+        akka-raft { join = off, discovery = static, backup-directory = "", archive-log = off }
         """);
 
     public static IEnumerable<ServerId> Names(int servers) => Enumerable.Range(1, servers).Select(number => new ServerId($"node{number}"));

@@ -204,7 +204,7 @@ public sealed class RaftClient : IDisposable
         {
             outcome = await CallAsync(call, cancellationToken).ConfigureAwait(false);
             span?.SetTag("raft.log.index", outcome.Index.Value);
-            return new Committed<T>(outcome.Index, Decode<T>(outcome.Result, command));
+            return new Committed<T>(outcome.Index, _codec.ResultOf<T>(outcome.Result, command));
         }
         catch (SerializationException cause) when (outcome is not null)
         {
@@ -445,33 +445,13 @@ public sealed class RaftClient : IDisposable
     {
         try
         {
-            return Decode<T>(outcome.Result, query);
+            return _codec.ResultOf<T>(outcome.Result, query);
         }
         catch (SerializationException cause)
         {
             var why = $"its result cannot be read: {cause.Message}";
             throw new QueryFailedException(why, outcome.Diagnostics, cause: cause) { IsFinal = !Core.Engine.OutOfMemory.IsCauseOf(cause) };
         }
-    }
-
-    private T Decode<T>(Payload? payload, object request)
-    {
-        var result = IResultSelector.Select(payload, IResultSelector.KindOf(request));
-
-        // A region's actor passes the result on to a remote sender, which decodes it.
-        if (typeof(T) == typeof(Payload))
-        {
-            return (T)(object)result!;
-        }
-
-        var value = result is null ? null : _codec.Decode(result, typeof(T) == typeof(object) ? null : typeof(T));
-        return value switch
-        {
-            RefusedResult refused => throw refused.Cause,
-            T typed => typed,
-            null when default(T) is null => default!,
-            _ => throw new SerializationException($"expected {typeof(T)}, but got {value?.GetType().ToString() ?? "null"}"),
-        };
     }
 }
 

@@ -78,6 +78,12 @@ public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
     /// <summary><c>akka-raft.backups-to-keep</c>: how many scheduled backups this server keeps; 24 by default.</summary>
     public int? BackupsToKeep { get; set; }
 
+    /// <summary>
+    /// <c>akka-raft.archive-log</c>: whether to copy each committed entry to <see cref="BackupDirectory"/>, for <see cref="RaftReplay"/> and
+    /// for a restore to any point. Off by default.
+    /// </summary>
+    public bool? ArchiveLog { get; set; }
+
     /// <summary><c>akka-raft.election-timeout-min</c>: the shortest wait for a silent leader; 600 ms by default.</summary>
     public TimeSpan? ElectionTimeoutMin { get; set; }
 
@@ -185,6 +191,7 @@ public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
         .Add("akka-raft.backup-directory", BackupDirectory)
         .Add("akka-raft.backup-interval", BackupInterval)
         .Add("akka-raft.backups-to-keep", BackupsToKeep)
+        .Add("akka-raft.archive-log", ArchiveLog)
         .Add("akka-raft.election-timeout-min", ElectionTimeoutMin)
         .Add("akka-raft.election-timeout-max", ElectionTimeoutMax)
         .Add("akka-raft.heartbeat-interval", HeartbeatInterval)

@@ -106,6 +106,12 @@ public sealed record RaftSettings
     /// <summary>How many scheduled backups of the current history this server keeps.</summary>
     internal int BackupsToKeep { get; init; } = 24;
 
+    /// <summary>Whether the server copies its committed entries to <see cref="BackupDirectory"/>.</summary>
+    internal bool ArchivesLog { get; init; }
+
+    /// <summary>How many bytes of entries may wait for the archive, in memory and in the journal.</summary>
+    internal long MaxArchiveBacklogBytes { get; init; } = 64L << 20;
+
     /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -218,11 +224,26 @@ public sealed record RaftSettings
             BackupDirectory = reader.Text("akka-raft.backup-directory"),
             BackupInterval = reader.Time("akka-raft.backup-interval", maxDays: 365),
             BackupsToKeep = reader.Number("akka-raft.backups-to-keep"),
+            ArchivesLog = reader.Switch("akka-raft.archive-log"),
+            MaxArchiveBacklogBytes = reader.Size("akka-raft.max-archive-backlog"),
             MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
         };
         SettingsChecks.Check(reader, settings, hasJournal);
         return settings;
     }
+
+    /// <summary>Returns the settings of a state machine that runs without a server. It has no subscribers, and no frames.</summary>
+    internal static RaftSettings ForReplay(string clusterId, string workDirectory, IStorageEngine? engine) => new()
+    {
+        ClusterId = clusterId,
+        ServerId = default,
+        Members = [],
+        Discovery = MemberDiscovery.Static,
+        SnapshotDirectory = workDirectory,
+        StorageEngine = engine,
+        EventRetentionBytes = 0,
+        MaxAnswerBytes = 1 << 30,
+    };
 
     /// <summary>Returns these settings with the rows of tables on disk, or unchanged if the engine is null.</summary>
     internal RaftSettings WithStorageEngine(IStorageEngine? engine)

@@ -142,4 +142,10 @@ public enum ProblemKind
 
     /// <summary>A new or restored cluster rejects commands until a majority of its members votes. Its servers are not ready.</summary>
     TooFewVoters,
+
+    /// <summary>A write to the archive has failed, or a committed entry has waited for it for ten seconds.</summary>
+    ArchiveFails,
+
+    /// <summary>The archive has a gap that no other server's archive in its directory fills.</summary>
+    ArchiveIncomplete,
 }

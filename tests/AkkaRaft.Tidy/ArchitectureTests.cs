@@ -34,7 +34,7 @@ public sealed class ArchitectureTests
     [InlineData(
         "AkkaRaft",
         "Messages", "Settings", "Diagnostics", "Dispatch", "FileSystem", "Wire.Json", "Wire.RoundTrips", "Wire", "Transport", "Client",
-        "Tables", "Journal", "Journal.Files", "Data", "StateMachines", "Server.Protocol", "Server.Journaling", "Server.Peers",
+        "Tables", "Journal", "Journal.Files", "Data", "StateMachines", "Replay", "Server.Protocol", "Server.Journaling", "Server.Peers",
         "Server.Setup", "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health",
         "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]

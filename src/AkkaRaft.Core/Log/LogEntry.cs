@@ -192,7 +192,8 @@ internal enum HandlerAction
 /// <param name="Error">The type and message of the exception.</param>
 internal sealed record SkippedPayload(EntryPayload Original, string Error) : EntryPayload
 {
-    private const string ByOperator = "an operator skipped the entry";
+    /// <summary>The error of an entry that an operator has skipped.</summary>
+    public const string ByOperator = "an operator skipped the entry";
 
     /// <summary>Whether an operator has skipped the entry.</summary>
     public bool IsByOperator { get; init; }

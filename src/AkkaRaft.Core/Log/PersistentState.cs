@@ -116,6 +116,18 @@ internal sealed class PersistentState
     public IReadOnlyList<LogEntry> EntriesAfter(LogIndex index) =>
         [.. _entries.Skip((int)(index - LastIncludedIndex)).Select(slot => slot.Record[slot.Position])];
 
+    /// <summary>
+    /// Returns the entries that the last snapshot covers, or null if there are none. They are decoded on first use, on any thread.
+    /// </summary>
+    internal StoredEntries? EntriesInSnapshot()
+    {
+        var count = (int)Math.Clamp((Snapshot?.LastIncludedIndex ?? LogIndex.Zero) - LastIncludedIndex, 0, _entries.Count);
+        var slots = _entries.GetRange(0, count);
+        return count == 0
+            ? null
+            : new StoredEntries(LastIncludedIndex.Next, count, sizeBytes: 0, () => slots.ConvertAll(slot => slot.Record[slot.Position]));
+    }
+
     private bool IsAnchored => Bootstrap is not null || _snapshots.Exists(snapshot => snapshot.LastIncludedIndex >= LastIncludedIndex);
 
     /// <summary>

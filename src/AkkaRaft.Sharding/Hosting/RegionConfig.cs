@@ -135,6 +135,14 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add("akka-raft.discovery", MemberDiscovery.Static)
             .Add("akka-raft.disk-directory", options.DataDirectory)
             .Add("akka-raft.journal-plugin-id", Storage?.Plugin);
+        if (!isProxy && SettingsReader.WithDefaults(config).Switch("akka-raft.archive-log"))
+        {
+            throw new RaftConfigurationException(
+                "akka-raft.archive-log", "on",
+                "a region has no single log to archive. If that is meant for a state machine in this host, also set"
+                + $" {NamedSettings.SectionOf(name)}.archive-log = off");
+        }
+
         var single = RaftSettings.From(own.ToConfig().WithFallback(config), hasJournal: !isProxy);
         if (!isProxy)
         {

@@ -20,6 +20,9 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
 
     public PersistentState State { get; } = new();
 
+    /// <summary>The entries up to the last snapshot, or null. Unlike <see cref="State"/>, they can begin before the oldest one.</summary>
+    public StoredEntries? EntriesInSnapshot { get; private set; }
+
     public long Records { get; private set; }
 
     public long LastRecord { get; private set; }
@@ -99,6 +102,7 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         Require(written == LastRecord, $"records {LastRecord + 1} to {written} are missing");
         Require(Owner is not null, $"it has no owner record for '{identity.Server}'");
         Require(FirstRecord - 1 <= _trimmedUpTo, $"records {_trimmedUpTo + 1} to {FirstRecord - 1} are missing, but were not trimmed");
+        EntriesInSnapshot = State.EntriesInSnapshot();
         State.Complete();
     }
 

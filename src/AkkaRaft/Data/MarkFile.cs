@@ -73,10 +73,14 @@ internal sealed class MarkFile : IDisposable
     public static long NumberOf(string name) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name))) | 1;
 
     /// <summary>Returns the numbers in a slot, or null if it is empty or damaged.</summary>
-    public long[]? Read(int slot, int count)
+    public long[]? Read(int slot, int count) => Read(_handle, slot, count);
+
+    /// <summary>Reads a slot of a file that another process may have open. Returns null if there is no file either.</summary>
+    public static long[]? Peek(string directory, int slot, int count)
     {
-        var bytes = new byte[NumberRecord.Length];
-        return RandomAccess.Read(_handle, bytes, OffsetOf(slot)) == bytes.Length ? NumberRecord.Read(bytes, count) : null;
+        var path = Path.Combine(directory, Name);
+        using var file = File.Exists(path) ? KnownFile.OpenToRead(path) : null;
+        return file is null ? null : Read(file.SafeFileHandle, slot, count);
     }
 
     public void Write(int slot, ReadOnlySpan<long> numbers)
@@ -133,6 +137,12 @@ internal sealed class MarkFile : IDisposable
             Abandon();
             throw;
         }
+    }
+
+    private static long[]? Read(SafeFileHandle file, int slot, int count)
+    {
+        var bytes = new byte[NumberRecord.Length];
+        return RandomAccess.Read(file, bytes, OffsetOf(slot)) == bytes.Length ? NumberRecord.Read(bytes, count) : null;
     }
 
     private static long OffsetOf(int slot) => (long)(slot - Header) * NumberRecord.Length;

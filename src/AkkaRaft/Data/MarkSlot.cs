@@ -23,6 +23,12 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     /// <summary>Whether any slot of the file is being written. The state machines of a region share their threads.</summary>
     public bool WaitsForDisk => _file is { IsWriting: true };
 
+    /// <summary>Reads a single server's mark without its id, and changes nothing. Returns the default value if there is none.</summary>
+    public static AppliedMark Peek(string directory, long incarnation, string persistenceId) =>
+        MarkFile.Peek(directory, slot: 0, Numbers) is [Format, var owner, ..] stored && owner == OwnerOf(incarnation, persistenceId)
+            ? MarkIn(stored, id: 0)
+            : default;
+
     /// <summary>Returns the stored mark, or begins a new one if that belongs to other data.</summary>
     /// <param name="incarnation">The id of the server's data.</param>
     /// <param name="persistenceId">Its stream in the journal. A region's replicas have the incarnation of their node.</param>
@@ -34,7 +40,7 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     /// <exception cref="RaftJournalException">The mark has another format.</exception>
     public AppliedMark Open(long incarnation, string persistenceId, Func<long> newId, bool hasLog = true)
     {
-        var owner = MarkFile.NumberOf($"{incarnation} {persistenceId}");
+        var owner = OwnerOf(incarnation, persistenceId);
         if (owner == _owner && hasLog)
         {
             return Current;
@@ -62,10 +68,7 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
         }
 
         _owner = owner;
-        Current = new AppliedMark(id, new LogIndex(stored[3]))
-        {
-            Committed = new Promise(new Term(stored[7]), new LogIndex(stored[8])),
-        };
+        Current = MarkIn(stored, id);
         return Current;
     }
 
@@ -75,4 +78,9 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
         _file?.Write(slot, [Format, _owner, _id, mark.Applied.Value, 0, 0, 0, term.Value, index.Value]);
         Current = mark;
     }
+
+    private static long OwnerOf(long incarnation, string persistenceId) => MarkFile.NumberOf($"{incarnation} {persistenceId}");
+
+    private static AppliedMark MarkIn(long[] stored, long id) =>
+        new(id, new LogIndex(stored[3])) { Committed = new Promise(new Term(stored[7]), new LogIndex(stored[8])) };
 }

@@ -28,6 +28,11 @@ internal sealed class SnapshotFileReader : ForwardStream
     private RowTotals _readRows;
 
     public SnapshotFileReader(Stream source)
+        : this(source, readsOnlyHeader: false)
+    {
+    }
+
+    private SnapshotFileReader(Stream source, bool readsOnlyHeader)
     {
         _file = source;
         Span<byte> head = stackalloc byte[FileHeadBytes];
@@ -58,7 +63,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
 
         _section = SnapshotBlock.Context;
-        var context = Kind == SnapshotBlock.Context ? ReadContext() : ContextCapture.Empty;
+        var context = Kind == SnapshotBlock.Context && !readsOnlyHeader ? ReadContext() : ContextCapture.Empty;
         Header = new SnapshotHeader(
             header.ClusterId,
             ProtoReader.Index(header.LastIncludedIndex),
@@ -80,7 +85,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             LinkedFiles = header.LinkedFiles.Count == 0 ? [] : header.LinkedFiles.Select(FromProto).ToArray(),
         };
         _section = SnapshotBlock.Sessions;
-        Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());
+        Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), readsOnlyHeader ? [] : ReadSessions().ToList());
     }
 
     public SnapshotHeader Header { get; }
@@ -90,6 +95,14 @@ internal sealed class SnapshotFileReader : ForwardStream
     public override bool CanRead => true;
 
     private SnapshotBlock Kind => (SnapshotBlock)_block[0];
+
+    /// <summary>Reads only the header of a file, without the timers and events.</summary>
+    public static SnapshotHeader HeaderOf(string path)
+    {
+        using var file = KnownFile.OpenToRead(path);
+        using var reader = new SnapshotFileReader(file, readsOnlyHeader: true);
+        return reader.Header;
+    }
 
     /// <summary>Restores the state into a new state machine. The version comes first, because it decides the shape of the state.</summary>
     public void Restore(ISnapshotStateMachine machine)

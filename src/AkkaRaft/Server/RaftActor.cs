@@ -55,7 +55,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         Recover<JournalOwner>(owner => _parts.Replay.Replay(LastSequenceNr, owner));
         Recover<RaftEvent>(record => _parts.Replay.Replay(LastSequenceNr, record));
         Recover<FormerRecord>(_ => _parts.Replay.RefuseUnmigrated(LastSequenceNr));
-        Recover<RecoveryCompleted>(_ => Enter(_parts.Start.OnReplayed(LastSequenceNr)));
+        Recover<RecoveryCompleted>(_ => OnReplayed());
         Opening();
     }
 
@@ -127,6 +127,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
         Command<IMonitorMessage>(OnMonitorMessage);
         Command<IProblemReport>(OnProblemReport);
+        Command<ArchiveWritten>(OnArchiveWritten);
         Command<BackupRefused>(refused => _parts.Snapshots.Refused.OnFound(refused.Refusal));
         Command<CommandCausedRebuild>(_parts.Writes.FailingCallers.OnRebuilt);
         Command<IAdmissionMessage>(OnAdmissionMessage);
@@ -248,6 +249,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         {
             Step(_parts.Access.CatchUp());
             Step(_parts.Snapshots.OnTick());
+            _parts.Archive?.OnTick();
         }
 
         ReportProblems();
@@ -259,6 +261,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
     {
         _parts.Problems.Handle(report);
         ReportProblems();
+    }
+
+    private void OnArchiveWritten(ArchiveWritten written)
+    {
+        _parts.Archive!.OnWritten(written);
+        ContinueStop();
     }
 
     private void ReportProblems()
@@ -333,6 +341,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         // The effects only collect their replies, so that each client gets one message.
         _parts.Requests.Flush();
         _parts.Start.UpdateDirectory();
+        _parts.Archive?.Collect();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
         _server.LogHeldCommit();
         _parts.Problems.UpdateAvailability();
@@ -402,10 +411,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
                 break;
             case Compact compact:
                 _parts.Snapshots.Free(compact);
-                _parts.Writer.Trim(compact, whenWritten: ContinueStop);
+                _parts.Writer.Trim(_parts.Archive?.Limit(compact) ?? compact, whenWritten: ContinueStop);
                 break;
             case Joined joined:
                 _parts.Start.OnJoined(joined);
+                _parts.Archive?.OnJoined(joined);
                 break;
             case FormationChanged formation:
                 _server.Logger.Waits(_server.CurrentTerm, _setup.WithPaths(formation.Status));
@@ -454,6 +464,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
     }
 
     // Starting.
+
+    private void OnReplayed()
+    {
+        _parts.Archive?.OnReplayed(_parts.Replay.State);
+        Enter(_parts.Start.OnReplayed(LastSequenceNr));
+    }
 
     private void Enter(StartPhase phase)
     {
@@ -533,6 +549,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IProtocol
         Command<ReportMessage>(OnMonitorMessage);
         Command<RequestsServed>(OnAdmissionMessage);
         Command<ISnapshotOutcome>(outcome => Step(_parts.Snapshots.Handle(outcome)));
+        Command<ArchiveWritten>(OnArchiveWritten);
         Command<DeadlineDue>(OnTimer);
         Command<GetStatus>(request => _parts.Status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _parts.Status.Answer(request, Sender, "it is stopping"));

@@ -27,6 +27,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
     private readonly ServerSetup _setup;
+    private readonly IActorRef? _backups;
+    private readonly IActorRef? _archiveMonitor;
     private readonly StateMachineFactory _stateMachines;
     private readonly RaftServerLogger _logger;
     private readonly LeadershipFeed _leadership;
@@ -84,7 +86,12 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         if (settings.BackupDirectory.Length > 0)
         {
             var source = new ServerBackups(setup, Context.System, Self, stateMachines.MemberTokens);
-            Context.ActorOf(BackupScheduler.PropsOf(settings, source), "backups");
+            _backups = Context.ActorOf(BackupScheduler.PropsOf(settings, source), "backups");
+        }
+
+        if (settings.ArchivesLog)
+        {
+            _archiveMonitor = Context.ActorOf(ArchiveMonitor.PropsOf(settings), "archive");
         }
     }
 
@@ -344,8 +351,12 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             case ClientMessage or ServerRequest:
                 server.Forward(message);
                 break;
-            case BackupEnded or HandlerFailed:
+            case BackupEnded or ArchiveReviewed or HandlerFailed:
                 server.Tell(message);
+                break;
+            case ReviewArchive:
+                _backups?.Tell(message);
+                _archiveMonitor?.Tell(message);
                 break;
             case ServerRefused refused:
                 Context.Stop(server);
@@ -412,7 +423,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 _failure = failed;
                 _expectsDamage |= failed.OfEngine;
                 break;
-            case ReviewMembers or BackupEnded or HandlerFailed:
+            case ReviewMembers or ReviewArchive or ArchiveReviewed or BackupEnded or HandlerFailed:
                 // There is no server that could use them, and each of them is sent again.
                 break;
 

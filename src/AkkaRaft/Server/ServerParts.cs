@@ -52,9 +52,10 @@ internal sealed class ServerParts
         Status = new StatusReporter(system, setup, server, Journal, Disk, Peers, StateMachine, Snapshots, Problems, lastFailure?.Why);
         Operator = new OperatorRequests(server, Access, Status, new LogReader(settings, server, stateMachines), Snapshots);
 
+        Archive = settings.ArchivesLog ? new LogArchiver(setup, server, Journal, context.Parent, stateMachines.Name) : null;
         Replay = new JournalReplay(settings, Journal, server);
         Start = new ServerStart(context, settings, setup, server, Journal, Replay, Peers, stateMachines, machine, Snapshots.StoreActor);
-        Stop = new ServerStop(context, settings.Protocol, server, protocol, Requests, Journal);
+        Stop = new ServerStop(context, settings.Protocol, server, protocol, Requests, Journal, Archive);
     }
 
     /// <summary>Schedules election timeouts and heartbeats.</summary>
@@ -107,6 +108,9 @@ internal sealed class ServerParts
 
     /// <summary>Answers the requests for this particular server.</summary>
     public OperatorRequests Operator { get; }
+
+    /// <summary>Copies committed entries to the directory of the backups; null unless <c>akka-raft.archive-log</c> is on.</summary>
+    public LogArchiver? Archive { get; }
 
     /// <summary>Rebuilds the persistent state from the journal's records.</summary>
     public JournalReplay Replay { get; }

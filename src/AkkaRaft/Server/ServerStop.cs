@@ -11,7 +11,7 @@ namespace AkkaRaft.Server;
 /// </summary>
 internal sealed class ServerStop(
     IActorContext context, ProtocolOptions options, ServerContext server, IProtocolStepper protocol, RequestPipeline requests,
-    ServerJournal journal)
+    ServerJournal journal, LogArchiver? archive)
 {
     private bool _isReadyToStop;
 
@@ -63,7 +63,7 @@ internal sealed class ServerStop(
             requests.Close();
         }
 
-        var isOver = phase == StopPhase.TimedOut || (phase == StopPhase.Finished && journal.PendingWrites == 0);
+        var isOver = phase == StopPhase.TimedOut || (phase == StopPhase.Finished && journal.PendingWrites == 0 && archive?.Finish() != false);
         if (isOver && !_isReadyToStop)
         {
             LogUnfinishedWork(phase);

@@ -80,6 +80,9 @@ internal static class SettingsChecks
         if (hasJournal)
         {
             PluginChecks.CheckJournal(reader.Config, settings);
+            reader.Require(
+                !settings.ArchivesLog || settings.BackupDirectory.Length > 0, "akka-raft.archive-log",
+                "the archive is kept with the backups, so it needs akka-raft.backup-directory");
         }
 
         CheckNetwork(reader, settings);

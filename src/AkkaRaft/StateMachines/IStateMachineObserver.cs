@@ -4,7 +4,7 @@ using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.StateMachines;
 
-/// <summary>Shows the TestKit what a state machine itself does not see. All calls are on the state machine's thread.</summary>
+/// <summary>Shows the TestKit or a replay what a state machine itself does not see. All calls are on the state machine's thread.</summary>
 internal interface IStateMachineObserver
 {
     /// <summary>Reports that the server is about to create its state machine. The factory reads commands as this server does.</summary>
@@ -15,6 +15,11 @@ internal interface IStateMachineObserver
 
     /// <summary>Reports the bytes of the command that is applied next.</summary>
     void OnCommand(Command command);
+
+    /// <summary>Reports that this command has succeeded.</summary>
+    void OnApplied(object command, object? result)
+    {
+    }
 
     void OnPublished(StoredEvent stored);
 

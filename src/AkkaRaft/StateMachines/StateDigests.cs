@@ -32,6 +32,9 @@ internal static class StateDigests
         }
     }
 
+    /// <summary>Returns what a <c>DigestEntry</c> has, or null if the state has no digest.</summary>
+    public static string? ForLog(string? ofState, string ofContext) => ofState is null ? null : Shorten(Join(ofState, ofContext));
+
     /// <summary>Adds the digest of the timers, events and tables, if there are any.</summary>
     public static string Join(string ofState, string ofContext) => ofContext.Length == 0 ? ofState : $"{ofState}+{ofContext}";
 

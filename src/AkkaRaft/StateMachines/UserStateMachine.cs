@@ -148,6 +148,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         using var call = _tables.Begin(TableAccess.Command);
         var result = Machine.Apply(index, command);
         call.Complete();
+        _observer?.OnApplied(command, result);
         if (command is IPrintableCommand printable)
         {
             _stateMachines.Outcomes.Add(index, printable.OutcomeOf(result));
@@ -162,6 +163,20 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         var result = Machine.Query(query);
         call.Complete();
         return result;
+    }
+
+    /// <summary>Enumerates a whole table. Each row is a read of its own, so the limit on ranges does not apply.</summary>
+    public IEnumerable<KeyValuePair<TKey, TValue>> ReadAll<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull
+    {
+        var opened = new StateMachineContext(_stateMachines, State, _tables).Open(table);
+        using var rows = Read(() => opened.Range(int.MaxValue).GetEnumerator());
+        Func<bool> moveNext = rows.MoveNext;
+        while (Read(moveNext))
+        {
+            yield return rows.Current;
+        }
     }
 
     public void AdvanceTime(LogIndex index, TimeSpan now)
@@ -236,6 +251,14 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     }
 
     public void Dispose() => _tables.Dispose();
+
+    private T Read<T>(Func<T> read)
+    {
+        using var call = _tables.Begin(TableAccess.Read);
+        var result = read();
+        call.Complete();
+        return result;
+    }
 
     private void OnTimerEntry(LogIndex index, ReplicatedTimer? timer)
     {

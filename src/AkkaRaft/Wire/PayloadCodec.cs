@@ -124,6 +124,27 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         ? Read(payload.Data, expected ?? DeclaredResults.Find(payload.Manifest) ?? typeof(JsonElement), RaftJson.Results)
         : Decode(payload.SerializerId, payload.Manifest, payload.Data);
 
+    /// <summary>Returns a result as the caller of a request gets it.</summary>
+    public T ResultOf<T>(Payload? payload, object request)
+    {
+        var result = IResultSelector.Select(payload, IResultSelector.KindOf(request));
+
+        // A region's actor passes the result on to a remote sender, which decodes it.
+        if (typeof(T) == typeof(Payload))
+        {
+            return (T)(object)result!;
+        }
+
+        var value = result is null ? null : Decode(result, typeof(T) == typeof(object) ? null : typeof(T));
+        return value switch
+        {
+            RefusedResult refused => throw refused.Cause,
+            T typed => typed,
+            null when default(T) is null => default!,
+            _ => throw new SerializationException($"expected {typeof(T)}, but got {value?.GetType().ToString() ?? "null"}"),
+        };
+    }
+
     public object Decode(Command command) => Decode(command.SerializerId, command.Manifest, command.Data);
 
     /// <summary>Reads what an Akka serializer wrote.</summary>

@@ -147,6 +147,9 @@ internal static partial class ProtoReader
         AwaitsMajority = members.AwaitsMajority,
     };
 
+    public static LogEntry Read(Proto.Entry entry, LogIndex index) =>
+        new(index, Term(entry.Term), Read(entry)) { Time = Utc(entry.Time), LeaderApplied = Index(entry.LeaderApplied) };
+
     public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));
 
     public static TermAndVote Read(Proto.TermAndVote record) =>
@@ -303,13 +306,7 @@ internal static partial class ProtoReader
     }
 
     private static LogEntry[] Read(IList<Proto.Entry> entries, long firstIndex) =>
-    [
-        .. entries.Select((entry, position) => new LogEntry(Index(firstIndex + position), Term(entry.Term), Read(entry))
-        {
-            Time = Utc(entry.Time),
-            LeaderApplied = Index(entry.LeaderApplied),
-        }),
-    ];
+        [.. entries.Select((entry, position) => Read(entry, Index(firstIndex + position)))];
 
     [UserMapping(Default = false)]
     private static string? ReadDefaults(string defaults) => defaults.Length == 0 ? null : defaults;

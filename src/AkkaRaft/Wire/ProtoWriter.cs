@@ -248,7 +248,7 @@ internal static partial class ProtoWriter
     private static partial Proto.Digest ContentOf(DigestEntry digest);
     private static partial Proto.AddMember ContentOf(AddMember change);
 
-    private static Proto.Entry Write(LogEntry entry)
+    public static Proto.Entry Write(LogEntry entry)
     {
         var result = Write(entry.Payload);
         result.Term = entry.Term.Value;

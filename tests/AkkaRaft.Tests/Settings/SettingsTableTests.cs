@@ -59,6 +59,8 @@ public sealed class SettingsTableTests
         new("backup-directory", "\"\"", "\"some/folder\"", []),
         new("backup-interval", "1ms", "365d", ["0ms", "366d", "soon"]),
         new("backups-to-keep", "1", "2147483647", Numbers),
+        new("archive-log", "off", "on", Switches) { WithLargest = "backup-directory = backups" },
+        new("max-archive-backlog", "1KiB", "1TiB", Sizes),
         new("lease-reads", "off", "on", Switches),
         new("max-clock-drift", "0", "0.5", ["-0.1", "0.51", "NaN", "some", "\"\""]),
         new("priority", "-2147483648", "2147483647", ["high", "2147483648", "1.5", "\"\""]),

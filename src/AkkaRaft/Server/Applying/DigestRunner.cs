@@ -73,8 +73,7 @@ internal sealed class DigestRunner(IActorRef self, IActorRef server, TaskSchedul
 
     private void Finish(LogIndex index, string? digest, string ofContext, bool wasRunning)
     {
-        var value = digest is null ? null : StateDigests.Shorten(StateDigests.Join(digest, ofContext));
-        self.Tell(new DigestComputed(index, value, wasRunning), ActorRefs.NoSender);
+        self.Tell(new DigestComputed(index, StateDigests.ForLog(digest, ofContext), wasRunning), ActorRefs.NoSender);
     }
 
     private T? Guarded<T>(Func<T?> compute)

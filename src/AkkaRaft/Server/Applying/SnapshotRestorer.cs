@@ -32,11 +32,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
     public StateRestored Take(Task<StateRestored> ended)
     {
         var restored = ended.GetAwaiter().GetResult();
-        if (restored.Header.Rows.Count > 0)
-        {
-            IDeclaredTable.RequireKeysOf(restored.Machine.GetType(), restored.Rows);
-        }
-
+        SnapshotLoader.RequireKeys(restored);
         _pending = null;
         return restored;
     }
@@ -64,33 +60,12 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         try
         {
             using var file = KnownFile.OpenToRead(path);
-            return Read(file, path, rows);
+            using var stoppable = new StoppableStream(file, _stopped);
+            return SnapshotLoader.Load(stoppable, path, stateMachines, rows);
         }
         catch (Exception cause) when (cause is not (UnsupportedVersionException or RaftConfigurationException or StorageEngineException))
         {
             throw new InvalidDataException($"The snapshot {path} cannot be restored: {FailureText.MessageOf(cause)}", cause);
         }
-    }
-
-    private StateRestored Read(Stream file, string path, IRowStore rows)
-    {
-        using var stoppable = new StoppableStream(file, _stopped);
-        var reader = new SnapshotFileReader(stoppable);
-        stateMachines.RequireVersion(reader.Header.StateMachineVersion);
-        stateMachines.Defaults.RequireOfSnapshot(reader.Header.Defaults);
-        var machine = stateMachines.Create() as ISnapshotStateMachine
-            ?? throw new NotSupportedException("the state machine does not support snapshots");
-        if (reader.Header.LinkedFiles.Count == 0)
-        {
-            TableState.Load(rows, reader.ReadRows());
-        }
-        else
-        {
-            // A server in memory has refused such a snapshot, at its start or when it arrived.
-            ((WorkingCopy)rows).Restore(SnapshotFolder.RowsOf(path), reader.Header.LinkedFiles, reader.Header.Rows);
-        }
-
-        reader.Restore(machine);
-        return new StateRestored(reader.Header, machine, reader.Sessions, rows);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Server;
@@ -14,6 +15,8 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
 
     private readonly string _directory = Path.GetFullPath(settings.BackupDirectory);
     private readonly string _prefix = $"{FileNames.Of(settings.ClusterId)}@{FileNames.Of(owner)}@";
+
+    public static string EndingOf(long history) => $"@{history:x}{Ending}";
 
     /// <summary>
     /// Whether the folder lacks a backup from the last interval. The schedule follows the files, so that a server that restarts often still
@@ -35,8 +38,8 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     }
 
     /// <summary>
-    /// Keeps a finished backup, deletes the oldest ones of its history, and returns its path. Backups of other histories stay: a cluster
-    /// that lost its disks and began again, empty, must not delete the last copies of the data.
+    /// Keeps a finished backup, and returns its path. It deletes the oldest ones of its history, and the archive before those that stay.
+    /// Other histories stay: a cluster that lost its disks and began again, empty, must not delete the last copies of the data.
     /// </summary>
     /// <param name="file">The backup.</param>
     /// <param name="time">When it was begun.</param>
@@ -44,16 +47,38 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     /// <param name="whyOldStays">Why an old backup could not be deleted, or null. The next backup tries again.</param>
     public string Keep(DurableFile file, DateTimeOffset time, long history, out string? whyOldStays)
     {
-        var suffix = $"@{history:x}{Ending}";
+        var suffix = EndingOf(history);
         var name = NameOf(time) + suffix;
         var path = Path.Combine(_directory, name);
         file.Keep(path);
 
         // Only older ones count. Two nodes that finish at once would otherwise delete each other's backup.
         var older = Names().Where(other => string.CompareOrdinal(other, name) < 0 && other.EndsWith(suffix, StringComparison.Ordinal));
-        var obsolete = older.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1);
-        whyOldStays = Deletion.OfEach(obsolete, old => File.Delete(Path.Combine(_directory, old)));
+        List<string> newestFirst = [path, .. older.OrderDescending(StringComparer.Ordinal).Select(old => Path.Combine(_directory, old))];
+        whyOldStays = Deletion.OfEach(newestFirst.Skip(settings.BackupsToKeep), File.Delete);
+
+        // Until then, the empty state counts as the oldest backup. So a young cluster can be replayed from its first entry.
+        if (newestFirst.Count >= settings.BackupsToKeep)
+        {
+            var whyArchiveStays = DeleteArchiveBefore(newestFirst[settings.BackupsToKeep - 1], history);
+            whyOldStays ??= whyArchiveStays;
+        }
+
         return path;
+    }
+
+    /// <summary>This runs even if the server no longer archives. Its old files would otherwise keep deleted data forever.</summary>
+    private string? DeleteArchiveBefore(string oldest, long history)
+    {
+        var archive = ArchiveFolder.Of(settings, history);
+        try
+        {
+            return Directory.Exists(archive.Path) ? archive.DeleteUpTo(SnapshotFileReader.HeaderOf(oldest).LastIncludedIndex) : null;
+        }
+        catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            return $"the archive before {oldest} stays: {cause.Message}";
+        }
     }
 
     private string NameOf(DateTimeOffset time) => _prefix + time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);

@@ -7,7 +7,9 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server;
 
-/// <summary>Takes a backup every <c>akka-raft.backup-interval</c>, and reports the outcome to its parent.</summary>
+/// <summary>
+/// Takes a backup every <c>akka-raft.backup-interval</c>, and when the archive needs one to begin at. It reports the outcome to its parent.
+/// </summary>
 internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 {
     /// <summary>
@@ -24,6 +26,13 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
     private readonly BackupFolder _folder;
     private readonly IBackupSource _source;
     private readonly ITimeProvider _clock = Context.System.Scheduler;
+    private bool _isChecking;
+
+    /// <summary>The archive that may lack a backup, or null.</summary>
+    private ArchiveReview? _doubted;
+
+    /// <summary>When the archive may next cause a backup. One that keeps getting gaps must not displace all older backups.</summary>
+    private TimeSpan _nextExtraBackup;
 
     public BackupScheduler(RaftSettings settings, IBackupSource source)
     {
@@ -31,9 +40,9 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
         _folder = new BackupFolder(settings, source.Owner);
         _source = source;
 
-        Receive<CheckSchedule>(_ => Task.Run(BackUpIfDueAsync).PipeTo(Self));
-        Receive<BackupEnded>(OnEnded);
-        Receive<NothingToSave>(_ => ScheduleCheck());
+        Receive<CheckSchedule>(_ => Check());
+        Receive<ReviewArchive>(OnArchiveChanged);
+        Receive<Checked>(OnChecked);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -46,9 +55,40 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _stopped.Stop();
 
-    private void OnEnded(BackupEnded ended)
+    private void OnArchiveChanged(ReviewArchive changed)
     {
-        Context.Parent.Tell(ended);
+        _doubted = new ArchiveReview(_settings, changed.History);
+        Check();
+    }
+
+    private void Check()
+    {
+        if (!_isChecking)
+        {
+            _isChecking = true;
+            var doubted = _clock.HighResMonotonicClock >= _nextExtraBackup ? _doubted : null;
+            Task.Run(() => BackUpIfDueAsync(doubted)).PipeTo(Self);
+        }
+    }
+
+    private void OnChecked(Checked done)
+    {
+        _isChecking = false;
+        if (done.Outcome is { } ended)
+        {
+            Context.Parent.Tell(ended);
+        }
+
+        if (done.WasExtra)
+        {
+            _nextExtraBackup = _clock.HighResMonotonicClock + _settings.BackupInterval;
+        }
+
+        if (done.Reviewed == _doubted)
+        {
+            _doubted = null;
+        }
+
         ScheduleCheck();
     }
 
@@ -62,21 +102,22 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
     /// Takes a backup if one is due, and returns the outcome as a message for this actor. It runs on another thread, so it uses only
     /// read-only fields.
     /// </summary>
-    private async Task<object> BackUpIfDueAsync()
+    private async Task<Checked> BackUpIfDueAsync(ArchiveReview? doubted)
     {
         try
         {
             var now = _clock.Now;
-            if (!_folder.IsDue(now))
+            var isScheduled = _folder.IsDue(now);
+            if (!isScheduled && doubted?.LacksBackup() != true)
             {
                 // If this node has failed, another one with the same folder has taken the backup since.
-                return new BackupEnded(Failure: null);
+                return new Checked(new BackupEnded(Failure: null), doubted);
             }
 
             var history = await _source.HistoryAsync().ConfigureAwait(false);
             if (history == 0)
             {
-                return new NothingToSave();
+                return new Checked(Outcome: null);
             }
 
             using var file = _folder.Begin();
@@ -85,9 +126,9 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
             var contents = await _source.WriteAsync(target).ConfigureAwait(false);
 
             // Another node with the same folder has been faster. A second copy of that moment would displace an older backup.
-            if (!_folder.IsDue(now))
+            if (isScheduled && !_folder.IsDue(now))
             {
-                return new BackupEnded(Failure: null);
+                return new Checked(new BackupEnded(Failure: null));
             }
 
             var path = _folder.Keep(file, now, history, out var whyOldStays);
@@ -97,18 +138,21 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
                 _logger.Warning("{Server} cannot delete an old backup: {Why}", _settings.ServerId.Value, whyOldStays);
             }
 
-            return new BackupEnded(Failure: null);
+            return new Checked(new BackupEnded(Failure: null), doubted, WasExtra: !isScheduled);
         }
         catch (Exception cause)
         {
             // This is reported as a problem until a backup succeeds.
-            return new BackupEnded($"{_settings.ServerId} cannot take its scheduled backup: {FailureText.Of(cause)}");
+            return new Checked(new BackupEnded($"{_settings.ServerId} cannot take its scheduled backup: {FailureText.Of(cause)}"));
         }
     }
 
     private sealed record CheckSchedule;
 
-    private sealed record NothingToSave : IDeadLetterSuppression;
+    /// <param name="Outcome">Null if there is nothing to save yet.</param>
+    /// <param name="Reviewed">The archive that is now known to have its backup, or null.</param>
+    /// <param name="WasExtra">Whether a backup was taken only for the archive.</param>
+    private sealed record Checked(BackupEnded? Outcome, ArchiveReview? Reviewed = null, bool WasExtra = false) : IDeadLetterSuppression;
 }
 
 /// <summary>The outcome of a scheduled backup. <c>Failure</c> is null if it succeeded.</summary>

@@ -86,7 +86,7 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
     }
 
     private string? ErrorOf(LogEntry entry) =>
-        server.Protocol.DecisionAbout(entry.Index) is { } decision ? decision.Error ?? "an operator skipped the entry" : null;
+        server.Protocol.DecisionAbout(entry.Index) is { } decision ? decision.Error ?? SkippedPayload.ByOperator : null;
 
     /// <summary>Without an outcome, a command that the store has refused would read as if it had taken effect.</summary>
     private string OutcomeOf(RaftLogEntry entry)

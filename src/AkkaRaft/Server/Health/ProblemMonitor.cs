@@ -72,6 +72,9 @@ internal sealed class ProblemMonitor(
             case BackupEnded ended:
                 server.Problems.Update(ProblemKind.BackupsFail, ended.Failure);
                 break;
+            case ArchiveReviewed reviewed:
+                server.Problems.Update(ProblemKind.ArchiveIncomplete, reviewed.Gaps);
+                break;
         }
     }
 

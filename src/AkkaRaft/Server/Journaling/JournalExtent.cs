@@ -53,6 +53,10 @@ internal sealed class JournalExtent
         return Math.Max(TrimmedUpTo, needed - 1);
     }
 
+    /// <summary>Returns the size of the records that end with an entry after the first index, up to and including the second.</summary>
+    public long BytesBetween(LogIndex after, LogIndex upTo) =>
+        _entries.Where(record => record.Last > after && record.Last <= upTo).Sum(record => record.SizeBytes);
+
     /// <summary>Dequeues the next batch of records to delete. Returns its last sequence number, or null if nothing is left.</summary>
     public long? TakeStep(long upTo, int maxRecords, long maxBytes)
     {
