@@ -15,14 +15,14 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
-/// <summary>The command <c>log</c>, which prints entries from a running server or from a data directory.</summary>
+/// <summary>The command <c>log</c>, which prints entries from a running server, a data directory or an archive.</summary>
 internal sealed class LogCommand
 {
     private const int DefaultCount = 20;
     private const string TimeFormat = "yyyy-MM-dd HH:mm:ssZ";
 
     private readonly Argument<string?> _directory =
-        Parameters.OptionalText("DATA_DIR", "Read this data directory instead of a running cluster. It is not changed.").ForPath();
+        Parameters.OptionalText("DIR", "Read this data directory, directory of backups or archive instead of a running cluster.").ForPath();
 
     private readonly Option<long?> _from = Parameters.NumberOption(
         "--from", $"The first index (default: {DefaultCount} entries before the last; for an entity, all).", 1L, long.MaxValue);
@@ -38,7 +38,7 @@ internal sealed class LogCommand
         const string help = "Prints log entries: index, time, term, and what each asks for. With --entity, prints only that entity's.";
         return ClientCall.Define("log", help, parameters, log.RunAsync, RegionScope.OneGroup).Refuses(
             result => result.GetResult(log._directory) is { Tokens.Count: > 0 } && RegionChoice.IsGivenIn(result),
-            "The log of a region can be read only from a running node. Leave out DATA_DIR, and pass --contact.");
+            "The log of a region can be read only from a running node. Leave out DIR, and pass --contact.");
     }
 
     private Task RunAsync(ClientCall call)
@@ -50,7 +50,7 @@ internal sealed class LogCommand
 
         if (call.Get(_directory) is { } directory)
         {
-            return ReadDirectoryAsync(call, directory);
+            return ArchiveReader.At(directory) is { } archive ? ReadArchiveAsync(call, archive) : ReadDirectoryAsync(call, directory);
         }
 
         return call.Get(_journal) is null
@@ -73,7 +73,7 @@ internal sealed class LogCommand
         {
             if (call.Entity is null)
             {
-                await PrintAsync(call, status.Server.Value, entries, status);
+                await PrintAsync(call, status.Server.Value, entries, status, status.CommitIndex);
             }
             else
             {
@@ -92,7 +92,7 @@ internal sealed class LogCommand
     {
         var shown = 0;
         var unknownTimers = 0;
-        await PrintAsync(call, status.Server.Value, OfEntityAsync(), status);
+        await PrintAsync(call, status.Server.Value, OfEntityAsync(), status, status.CommitIndex);
 
         // The server may have discarded entries while they were being read.
         var discarded = (await call.Client.StatusAsync(contact)).CompactedIndex;
@@ -146,7 +146,7 @@ internal sealed class LogCommand
         var state = journal.State;
         var range = RangeOf(call, state.LastIncludedIndex, state.LastIndex);
         var printer = new EntryPrinter(new PayloadCodec(call.Client.System, allowJson: false));
-        await PrintAsync(call, identity.Server, EntriesIn(call, range, state.LastIncludedIndex, Read), status: null);
+        await PrintAsync(call, identity.Server, EntriesIn(call, range, state.LastIncludedIndex, Read), status: null, committed: null);
         if (!call.Json && state.LastIndex > state.LastIncludedIndex)
         {
             TextOutput.Note("akkaraft: A data directory does not say which entries are committed, or which commands were refused.");
@@ -168,13 +168,43 @@ internal sealed class LogCommand
         }
     }
 
+    private async Task ReadArchiveAsync(ClientCall call, ArchiveReader reader)
+    {
+        var archive = reader.Archive;
+        if (call.Get(_journal) is not null)
+        {
+            throw new NodeException("--journal requires a data directory.", ExitCodes.WrongUse);
+        }
+
+        if (archive.Last == LogIndex.Zero)
+        {
+            throw new NodeException($"{reader.Folder.Path} has no entries since the oldest backup.", ExitCodes.Failure);
+        }
+
+        foreach (var gap in archive.Gaps)
+        {
+            TextOutput.Note($"akkaraft: The archive lacks entries {gap.First} to {gap.Last}.");
+        }
+
+        var range = RangeOf(call, archive.First.Previous, archive.Last, whereOlder: "are not in the archive");
+        range = range with { From = LogIndex.Max(range.From, archive.First) };
+        var printer = new EntryPrinter(new PayloadCodec(call.Client.System, allowJson: false));
+        var entries = EntriesIn(
+            call, range, archive.StartOfRunTo(range.To).Previous, (first, last) => reader.Read(first, last, printer).ToAsyncEnumerable());
+        await PrintAsync(call, server: null, entries, status: null, archive.Last);
+        if (!call.Json)
+        {
+            TextOutput.Note("akkaraft: An archive has no results, so it does not say which commands the state machine has refused.");
+        }
+    }
+
     /// <summary>Without a first index, the text goes back until it has its usual number of lines.</summary>
     private IAsyncEnumerable<RaftLogEntry> EntriesIn(ClientCall call, ReadLogRequest range, LogIndex discarded, FoldedLog.Reader read) =>
         call.Json || call.Entity is not null || call.Get(_from) is not null
             ? read(range.From, range.To)
             : FoldedLog.TailAsync(read, discarded.Next, range.To, DefaultCount);
 
-    private ReadLogRequest RangeOf(ClientCall call, LogIndex discarded, LogIndex last)
+    private ReadLogRequest RangeOf(ClientCall call, LogIndex discarded, LogIndex last, string whereOlder = "exist only in a snapshot")
     {
         var to = Math.Min(call.Get(_to) ?? last.Value, last.Value);
         var from = call.Get(_from) ?? Math.Max(discarded.Value + 1, call.Entity is null ? to - DefaultCount + 1 : 0);
@@ -194,7 +224,7 @@ internal sealed class LogCommand
         }
         else if (from <= discarded.Value && call.Entity is null)
         {
-            TextOutput.Note($"akkaraft: Entries up to {discarded} exist only in a snapshot.");
+            TextOutput.Note($"akkaraft: Entries up to {discarded} {whereOlder}.");
         }
 
         return new ReadLogRequest(new LogIndex(from), new LogIndex(to));
@@ -202,11 +232,12 @@ internal sealed class LogCommand
 
     /// <summary>Prints entries as text or JSON.</summary>
     /// <remarks>Only a running server has a status. A journal does not record which entries are committed.</remarks>
-    private static async Task PrintAsync(ClientCall call, string server, IAsyncEnumerable<RaftLogEntry> entries, RaftStatus? status)
+    private static async Task PrintAsync(
+        ClientCall call, string? server, IAsyncEnumerable<RaftLogEntry> entries, RaftStatus? status, LogIndex? committed)
     {
         if (call.Json)
         {
-            var all = await entries.Select(entry => ToJson(entry, status)).ToListAsync();
+            var all = await entries.Select(entry => ToJson(entry, status, committed)).ToListAsync();
             var options = new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 128 };
             Console.WriteLine(JsonSerializer.Serialize(new { server, entries = all }, options));
             return;
@@ -229,7 +260,7 @@ internal sealed class LogCommand
         }
     }
 
-    private static object ToJson(RaftLogEntry entry, RaftStatus? status) => new
+    private static object ToJson(RaftLogEntry entry, RaftStatus? status, LogIndex? committed) => new
     {
         index = entry.Index.Value,
         term = entry.Term.Value,
@@ -240,7 +271,7 @@ internal sealed class LogCommand
         text = EntryWords.LineOf(entry),
         outcome = entry.Outcome.Length > 0 ? entry.Outcome : null,
         truncated = entry.IsTruncated,
-        committed = status is null ? (bool?)null : entry.Index <= status.CommitIndex,
+        committed = committed is null ? (bool?)null : entry.Index <= committed,
         error = ErrorAt(entry, status),
     };
 
