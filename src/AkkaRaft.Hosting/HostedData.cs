@@ -31,7 +31,7 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
 
     private async Task RestoreAsync(Func<IStateMachine> stateMachine, string backup)
     {
-        if (await Raft.RestoreAsync(system, stateMachine, settings, backup, repair).ConfigureAwait(false))
+        if (await Raft.RestoreAsync(system, stateMachine, settings, backup, options.HoldAfterRestore, repair).ConfigureAwait(false))
         {
             _log.Info("Restored the backup {Backup}. Start the other members with empty data directories.", backup);
         }
@@ -58,7 +58,7 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
         var oldJournal = new RaftJournal(journal.Plugin, journal.Settings, journal.Defaults) { Files = files.In(path) };
         var survivor = new RaftServerOptions().UseJournal(oldJournal, path);
         var isOver = IsUsed && !Directory.Exists(path);
-        if (!isOver && await Raft.RecoverAsync(system, stateMachine, settings, survivor).ConfigureAwait(false))
+        if (!isOver && await Raft.RecoverAsync(system, stateMachine, settings, survivor, options.HoldAfterRestore).ConfigureAwait(false))
         {
             _log.Warning(
                 "Recovered the cluster from {Survivor}. Later writes are lost. Start the other members with empty data directories.", path);

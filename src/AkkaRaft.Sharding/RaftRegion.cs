@@ -283,6 +283,14 @@ public sealed class RaftRegion
     }
 
     /// <summary>
+    /// Lets the event handlers and timers of a restored copy act, in all groups. If a group fails, the others are still released, and
+    /// repeating the call is safe. See <see cref="RaftEvents.ReleaseHoldAsync"/>.
+    /// </summary>
+    /// <exception cref="RaftRequestException">A group has refused, or has not answered.</exception>
+    public Task ReleaseHoldAsync(CancellationToken cancellationToken = default) =>
+        Task.WhenAll(Enumerable.Range(0, Groups).Select(group => ClientOf(group).ReleaseHoldAsync(cancellationToken)));
+
+    /// <summary>
     /// Moves all replicas off a node, whether it is running or gone permanently. The task ends when that decision is committed. Keep a
     /// running node up until <see cref="RegionStatus.GroupsUsing"/> is 0. It gets replicas again only with an empty data directory.
     /// </summary>

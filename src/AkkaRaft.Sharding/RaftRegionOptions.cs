@@ -100,6 +100,12 @@ public sealed class RaftRegionOptions : IJournalOptions, IRaftOptions
     public bool AllowPartialRestore { get; set; }
 
     /// <summary>
+    /// Whether <see cref="RestoreFrom"/> holds the event handlers and timers until <c>akkaraft release</c>. It always does if the region
+    /// has another name than in the backup. Set it for a test copy that keeps the name.
+    /// </summary>
+    public bool HoldAfterRestore { get; set; }
+
+    /// <summary>
     /// Whether a node that finds its journal or its placement damaged at startup moves its data aside, and gets its replicas again from
     /// the other nodes; true by default. It first waits until each group has a leader without it. If false, damage stops the host.
     /// It also lets the region rebuild a single damaged replica on this node.

@@ -145,16 +145,20 @@ public sealed class Raft
     /// <param name="stateMachine">Creates an empty state machine, which must be able to read the backup.</param>
     /// <param name="settings">The server's settings.</param>
     /// <param name="backupFile">The path of a file that <see cref="RaftClient.BackupAsync"/> or a schedule has written.</param>
+    /// <param name="hold">
+    /// Whether event handlers and timers wait for <see cref="RaftEvents.ReleaseHoldAsync"/>. Under another cluster id, they always do.
+    /// </param>
     /// <returns>False if the server has run before. Nothing is changed then, and the file is not opened.</returns>
     /// <exception cref="RaftConfigurationException">The backup is missing, damaged, or belongs to another state machine.</exception>
     /// <exception cref="UnsupportedVersionException">The state machine's code is older than the version in the backup.</exception>
     /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
-    public static Task<bool> RestoreAsync(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile) =>
-        RestoreAsync(system, stateMachine, settings, backupFile, opened: null);
+    public static Task<bool> RestoreAsync(
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, bool hold = false) =>
+        RestoreAsync(system, stateMachine, settings, backupFile, hold, opened: null);
 
     /// <summary>Restores a backup. A host passes the directory that it has opened itself.</summary>
     internal static async Task<bool> RestoreAsync(
-        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, DataRepair? opened)
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, bool hold, DataRepair? opened)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -169,7 +173,7 @@ public sealed class Raft
 
         var file = Path.GetFullPath(backupFile);
         var defaults = new StoredDefaults(empty);
-        return await BackupRestore.RunAsync(system, empty, defaults.RequireOfSnapshot, settings, file, marked: repair?.Data)
+        return await BackupRestore.RunAsync(system, empty, defaults.RequireOfSnapshot, settings, file, hold, marked: repair?.Data)
             .ConfigureAwait(false);
     }
 
@@ -185,6 +189,9 @@ public sealed class Raft
     /// <param name="stateMachine">Creates an empty state machine of the kind that the survivor ran.</param>
     /// <param name="settings">The new server's settings.</param>
     /// <param name="survivor">Where the old data is, such as <c>new RaftServerOptions().UseSqlite("data/a.old")</c>.</param>
+    /// <param name="hold">
+    /// Whether event handlers and timers wait for <see cref="RaftEvents.ReleaseHoldAsync"/>. Under another cluster id, they always do.
+    /// </param>
     /// <returns>False, without a change, if the survivor's directory has been used, or if it is gone and the journal has records.</returns>
     /// <exception cref="ArgumentException"><paramref name="survivor"/> selects no journal.</exception>
     /// <exception cref="RaftConfigurationException">
@@ -193,7 +200,7 @@ public sealed class Raft
     /// <exception cref="RaftJournalException">The survivor's data is missing, or a journal cannot be read or written.</exception>
     /// <exception cref="UnauthorizedAccessException">The survivor's directory is read-only.</exception>
     public static async Task<bool> RecoverAsync(
-        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, RaftServerOptions survivor)
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, RaftServerOptions survivor, bool hold = false)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -206,7 +213,7 @@ public sealed class Raft
             return false;
         }
 
-        return await SurvivorRecovery.RunAsync(system, empty, settings, survivor).ConfigureAwait(false);
+        return await SurvivorRecovery.RunAsync(system, empty, settings, survivor, hold).ConfigureAwait(false);
     }
 
     /// <summary>Waits until a server has read its journal. Its cluster may have no leader yet.</summary>

@@ -81,6 +81,13 @@ public static class RaftEvents
         return client.CallAsync(new ProposeRequest(new HandlerChange(handler, HandlerAction.Remove)), cancellationToken);
     }
 
+    /// <summary>
+    /// Lets the event handlers and timers of a restored copy act (<see cref="ProblemKind.Held"/>). The handlers get their backlog, and all
+    /// overdue timers fire. It changes nothing if they are not held. Throws like <see cref="RaftAdministration.ChangeMembersAsync"/>.
+    /// </summary>
+    public static Task ReleaseHoldAsync(this RaftClient client, CancellationToken cancellationToken = default) =>
+        client.CallAsync(new ProposeRequest(HoldChange.Release), cancellationToken);
+
     /// <summary>Streams the events of one entity. The server filters out the others.</summary>
     internal static IAsyncEnumerable<Published<TEvent>> SubscribeToEntityAsync<TEvent>(
         this RaftClient client, string entity, long? after, CancellationToken cancellationToken)

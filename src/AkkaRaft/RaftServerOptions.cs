@@ -63,6 +63,12 @@ public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
     public string? RecoverFrom { get; set; }
 
     /// <summary>
+    /// Whether <see cref="RestoreFrom"/> and <see cref="RecoverFrom"/> hold the event handlers and timers until <c>akkaraft release</c>.
+    /// They always do if the data comes from a cluster with another id.
+    /// </summary>
+    public bool HoldAfterRestore { get; set; }
+
+    /// <summary>
     /// Whether a server with a damaged SQLite journal, file journal or snapshots renames these files and copies the data from the other
     /// members; true by default. It waits until a majority is running with intact data. If false, or with
     /// <c>akka-raft.repair = off</c>, damage stops the host.

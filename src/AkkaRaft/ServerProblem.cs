@@ -148,4 +148,9 @@ public enum ProblemKind
 
     /// <summary>The archive has a gap that no other server's archive in its directory fills.</summary>
     ArchiveIncomplete,
+
+    /// <summary>
+    /// The cluster is a restored copy, so its event handlers and timers wait for <see cref="RaftEvents.ReleaseHoldAsync"/>.
+    /// </summary>
+    Held,
 }

@@ -77,7 +77,8 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
 
     private void FireTimers()
     {
-        if (Machine.Summary.FirstDue is not { } due || Machine.UpTo < _lastTimerEntry || Machine.OverloadedHandler is not null)
+        var mustWait = Machine.Summary.IsHeld || Machine.OverloadedHandler is not null;
+        if (Machine.Summary.FirstDue is not { } due || Machine.UpTo < _lastTimerEntry || mustWait)
         {
             return;
         }

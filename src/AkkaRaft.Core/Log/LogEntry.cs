@@ -184,6 +184,20 @@ internal enum HandlerAction
     Remove,
 }
 
+/// <summary>Holds or releases all event handlers and timers. A restore or a recovery holds them, and an operator releases them.</summary>
+/// <param name="IsHeld">Whether they are held from here on.</param>
+internal sealed record HoldChange(bool IsHeld) : EntryPayload
+{
+    /// <summary>The entry that begins a hold.</summary>
+    public static readonly HoldChange Hold = new(IsHeld: true);
+
+    /// <summary>The entry that ends a hold. It changes nothing if there is none.</summary>
+    public static readonly HoldChange Release = new(IsHeld: false);
+
+    /// <inheritdoc />
+    public override int SizeBytes => sizeof(bool);
+}
+
 /// <summary>
 /// What the state machine receives instead of an entry that was skipped (<see cref="SkipEntry"/>). It is never in a log. The command must
 /// not run, but its session must remember the error, and its timer must count as fired.

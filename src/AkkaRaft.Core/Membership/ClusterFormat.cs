@@ -32,6 +32,9 @@ internal static class ClusterFormat
     /// <summary>From this format on, one command of the key-value store can renew several leases.</summary>
     public const int SharedRenewals = 5;
 
+    /// <summary>From this format on, a restored cluster can hold its event handlers and timers.</summary>
+    public const int Holds = 5;
+
     /// <summary>The latest format that this build reads.</summary>
     public const int Latest = 5;
 

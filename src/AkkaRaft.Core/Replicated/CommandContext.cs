@@ -17,6 +17,7 @@ internal sealed class CommandContext
         Now = DateTime.SpecifyKind(restored.Now, DateTimeKind.Utc);
         Timers = new TimerTable(restored.Timers);
         Events = new EventLog(eventRetentionBytes, restored.Events);
+        IsHeld = restored.IsHeld;
     }
 
     /// <summary>The latest time in the applied entries, in UTC.</summary>
@@ -24,6 +25,9 @@ internal sealed class CommandContext
 
     /// <summary>The published events.</summary>
     public EventLog Events { get; }
+
+    /// <summary>Whether no timer fires and no handler gets an event. See <see cref="HoldChange"/>.</summary>
+    public bool IsHeld { get; internal set; }
 
     /// <summary>A hash of the timers and events; 0 if there are neither.</summary>
     public ulong Digest => Timers.Digest + Events.Digest;
@@ -95,7 +99,7 @@ internal sealed class CommandContext
     }
 
     /// <summary>Returns an immutable copy.</summary>
-    public ContextCapture Capture() => new(Now, Timers.Capture(), Events.Capture());
+    public ContextCapture Capture() => new(Now, Timers.Capture(), Events.Capture()) { IsHeld = IsHeld };
 
     /// <summary>Begins to collect what a command asks for. Call this before the user's code runs.</summary>
     internal void Begin(ReplicatedTimer? firing = null)
@@ -172,4 +176,7 @@ internal sealed record ContextCapture(DateTime Now, IReadOnlyCollection<Replicat
 {
     /// <summary>The context before the first entry.</summary>
     public static readonly ContextCapture Empty = new(default, [], EventsCapture.Empty);
+
+    /// <inheritdoc cref="CommandContext.IsHeld" />
+    public bool IsHeld { get; init; }
 }

@@ -101,6 +101,7 @@ internal sealed class ReplicatedState<TAnswer>
         FailingTimers = Context.Timers.Failing,
         LastEvent = Context.Events.Last,
         Handlers = Context.Events.Handlers,
+        IsHeld = Context.IsHeld,
     };
 
     internal int DigestVersion => _code.DigestVersion;
@@ -225,6 +226,9 @@ internal sealed class ReplicatedState<TAnswer>
                 break;
             case HandlerChange change:
                 return new Outcome<TAnswer>(null) { Refusal = Context.Events.Apply(change) };
+            case HoldChange change:
+                Context.IsHeld = change.IsHeld;
+                break;
             case OpenSession open:
                 _sessions.Open(open.Id, open.Timeout);
                 break;

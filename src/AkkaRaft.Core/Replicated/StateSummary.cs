@@ -69,6 +69,9 @@ internal sealed record StateSummary
 
     /// <summary>The registered event handlers, sorted by name.</summary>
     public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
+
+    /// <inheritdoc cref="CommandContext.IsHeld" />
+    public bool IsHeld { get; init; }
 }
 
 /// <summary>When sessions can expire. Both values are null if there are none.</summary>

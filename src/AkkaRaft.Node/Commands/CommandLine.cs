@@ -89,6 +89,7 @@ internal static class CommandLine
             AdministrationCommands.CreateTransfer(),
             AdministrationCommands.CreateSkip(),
             AdministrationCommands.CreateResync(),
+            AdministrationCommands.CreateRelease(),
             AdministrationCommands.CreateActivate(),
             HandlerCommand.Create(),
             SnapshotCommands.CreateSnapshot(),

@@ -13,7 +13,7 @@ namespace AkkaRaft.Node.Data;
 /// Creates the data directory for the first node of a rebuilt cluster, from a backup or from a surviving node's data. The other members
 /// then join with empty data directories.
 /// </summary>
-internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
+internal sealed class DataRecovery(NodeSettings node, bool hold, WorkProgress progress)
 {
     private RaftSettings WithSnapshots => node.Server.SnapshotDirectory.Length > 0
         ? node.Server
@@ -21,12 +21,13 @@ internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
 
     public Task<string> RestoreAsync(InspectedSnapshot backup)
     {
-        var seed = new ClusterBootstrap(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0);
-        return WriteAsync(journal => journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup))]));
+        var seed = new ClusterBootstrap(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0) { IsAskedToHold = hold };
+        var source = backup.Header!.ClusterId;
+        return WriteAsync(journal => journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup), source)]));
     }
 
     public Task<string> RecoverAsync(InspectedDirectory survivor) =>
-        WriteAsync(journal => SurvivorRecovery.WriteAsync(journal, WithSnapshots, survivor, progress));
+        WriteAsync(journal => SurvivorRecovery.WriteAsync(journal, WithSnapshots, survivor, hold, progress));
 
     /// <summary>Throws if the survivor's data is unusable.</summary>
     public static void CheckSurvivor(InspectedDirectory survivor)

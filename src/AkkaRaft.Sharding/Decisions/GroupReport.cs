@@ -37,5 +37,6 @@ internal sealed record GroupReport(
     public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
 
     /// <summary>The problem to show if there is room for only one.</summary>
-    public ServerProblem? WorstProblem => Problems.MaxBy(problem => problem.Severity);
+    /// <remarks>The node reports a hold, once for all its replicas. A held group is healthy, so a rolling restart can go on.</remarks>
+    public ServerProblem? WorstProblem => Problems.Where(problem => problem.Kind != ProblemKind.Held).MaxBy(problem => problem.Severity);
 }

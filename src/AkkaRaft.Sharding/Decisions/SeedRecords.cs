@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 
@@ -17,7 +18,8 @@ internal static class SeedRecords
     /// <param name="replica">The replica's name.</param>
     /// <param name="incarnation">The incarnation in its journal's first record.</param>
     /// <param name="history">The new history.</param>
-    public static RaftEvent[] For(PersistentState state, ServerId replica, long incarnation, long history)
+    /// <param name="hold">Whether to begin a hold. One that the replica's data has stays in any case.</param>
+    public static RaftEvent[] For(PersistentState state, ServerId replica, long incarnation, long history, bool hold = false)
     {
         if (state.History == history)
         {
@@ -30,9 +32,9 @@ internal static class SeedRecords
         };
         var term = state.CurrentTerm.Next;
         var origin = state.Configuration?.FirstHistory ?? 0;
-        var change = new ConfigurationChange(alone with { History = history, IsRestored = true, Origin = origin });
-        var entry = new LogEntry(state.LastIndex.Next, term, change);
-        RaftEvent[] records = [new TermAndVote(term, null, history), new EntriesAppended([entry])];
+        var members = alone with { History = history, IsRestored = true, Origin = origin };
+        var entries = RestoreHold.FirstEntries(state.LastIndex, term, members, hold);
+        RaftEvent[] records = [new TermAndVote(term, null, history), new EntriesAppended(entries)];
         return state.IsEmpty ? [new Bootstrapped(alone with { History = FormerHistory }), .. records] : records;
     }
 }

@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
@@ -154,6 +155,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         var history = HistoryStart.NewId(system.Scheduler.Now, Random.Shared.NextInt64());
         try
         {
+            var hold = Holds(backup, region);
             foreach (var group in Enumerable.Range(0, setup.Groups).Where(group => !streams.Contains(NodeSetup.StreamOf(group, _replica))))
             {
                 var settings = GroupSettings.Of(setup, group, _replica) with { Join = false };
@@ -166,7 +168,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
 
                 if (region.Groups[group].Source == GroupSource.None)
                 {
-                    await ReplicaSeed.WriteAsync(system, settings, history, mayBeEmpty: true).ConfigureAwait(false);
+                    await ReplicaSeed.WriteAsync(system, settings, history, mayBeEmpty: true, hold).ConfigureAwait(false);
                     continue;
                 }
 
@@ -178,7 +180,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
 
                 var entities = setup.CreateEntities();
                 var defaults = new StoredDefaults(entities);
-                await BackupRestore.RunAsync(system, entities, defaults.RequireOfSnapshot, settings, temporary, history)
+                await BackupRestore.RunAsync(system, entities, defaults.RequireOfSnapshot, settings, temporary, hold, history)
                     .ConfigureAwait(false);
             }
         }
@@ -191,6 +193,11 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
             File.Delete(temporary);
         }
     }
+
+    /// <summary>Decides for all groups at once, because one that the backup has left out has nothing to decide by.</summary>
+    private bool Holds(RegionBackupFile backup, SavedRegion region) =>
+        RestoreHold.IsNeeded(region.Name, setup.Name, setup.Options.HoldAfterRestore)
+        || backup.HeadersOf(region).Any(header => header.Context.IsHeld);
 
     private void Report(SavedRegion region, string path)
     {

@@ -34,6 +34,8 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
 
     public string? JournalFailure => Describe(ProblemKind.JournalFails);
 
+    public string? Hold => Describe(ProblemKind.Held);
+
     public string? CertificateProblem => Describe(ProblemKind.CertificateNotLoaded) ?? Describe(ProblemKind.CertificateExpires);
 
     /// <inheritdoc cref="Wire.Proto.Report.Notice" />
@@ -73,6 +75,9 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
             {
                 replica.IsDegraded = replica.Leads && degraded.Contains(replica);
             }
+
+            var ofReplicas = core.Replicas.All.SelectMany(replica => replica.State?.Problems ?? []);
+            Problems.Update(ProblemKind.Held, ofReplicas.FirstOrDefault(problem => problem.Kind == ProblemKind.Held)?.Description);
         }
 
         Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
@@ -150,7 +155,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     private ServerCondition Describe(LocalReplica replica)
     {
         var group = NameOf(replica);
-        var problems = replica.State?.Problems ?? replica.Refusal?.Problems ?? [];
+        var problems = (replica.State?.Problems ?? replica.Refusal?.Problems ?? []).Where(each => each.Kind != ProblemKind.Held);
         var condition = new ServerCondition([.. problems.Select(each => each with { Description = $"{group}: {each.Description}" })]);
         if (replica.State is { } state)
         {

@@ -61,6 +61,7 @@ internal sealed class NodeReporter(
         report.Exposure = Exposure.Of(system).Problem?.Description ?? "";
         report.Certificates = condition.CertificateProblem ?? "";
         report.Notice = condition.Notice ?? "";
+        report.Hold = condition.Hold ?? "";
         report.IsPaused = handlers.OnRequest(request, peers.Now);
         return report;
     }

@@ -218,7 +218,15 @@ internal static class RegionStatusCollector
 
         public string BuildId => report.BuildId;
 
-        public string? Problem => report switch
+        /// <summary>A hold may last as long as the node. So it must not hide another problem, nor be hidden by one.</summary>
+        public string? Problem => (OtherProblem, report.Hold) switch
+        {
+            (var other, "") => other,
+            (null, var hold) => hold,
+            var (other, hold) => $"{other}; {hold}",
+        };
+
+        private string? OtherProblem => report switch
         {
             _ when NodeInfo.IsSevere(report.Trouble) => NodeInfo.Describe(report.Trouble),
             { IsDowned: true } => DownedNode.Description,

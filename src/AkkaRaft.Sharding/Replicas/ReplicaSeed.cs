@@ -15,9 +15,10 @@ internal static class ReplicaSeed
     /// <param name="settings">The replica's settings.</param>
     /// <param name="history">The history that it begins.</param>
     /// <param name="mayBeEmpty">Whether a group without records begins empty. If not, that is damage.</param>
+    /// <param name="hold">Whether it holds its event handlers and timers.</param>
     /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
     /// <exception cref="DataDamagedException">The replica has no data.</exception>
-    public static async Task WriteAsync(ActorSystem system, RaftSettings settings, long history, bool mayBeEmpty)
+    public static async Task WriteAsync(ActorSystem system, RaftSettings settings, long history, bool mayBeEmpty, bool hold = false)
     {
         var journal = new JournalAccess(system, settings.PersistenceId, settings.JournalPluginId);
         await using var closing = journal.ConfigureAwait(false);
@@ -38,7 +39,7 @@ internal static class ReplicaSeed
             records.Add(owner);
         }
 
-        records.AddRange(SeedRecords.For(state, settings.ServerId, owner.Incarnation, history));
+        records.AddRange(SeedRecords.For(state, settings.ServerId, owner.Incarnation, history, hold));
         if (records.Count > 0)
         {
             await journal.WriteAsync([.. records]).ConfigureAwait(false);

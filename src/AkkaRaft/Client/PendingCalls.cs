@@ -513,7 +513,7 @@ internal sealed class PendingCalls
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
         var isChange = call.Request is ChangeMembersRequest
-            or ProposeRequest { Entry: SkipEntry or Resync or ActivateVersion or HandlerChange };
+            or ProposeRequest { Entry: SkipEntry or Resync or ActivateVersion or HandlerChange or HoldChange };
         if (rejection.IsFinal() || (isChange && call.Deadline - _clock() <= _settings.Timeout / 8))
         {
             _failures.FailRejected(call, rejection);

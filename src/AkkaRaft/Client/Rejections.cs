@@ -57,7 +57,7 @@ internal static class Rejections
             RejectionReason.VersionNotActive =>
                 "the state machine cannot apply it yet. Try again when all servers run the new build, and its version is active",
             RejectionReason.EventBacklog =>
-                "an event handler is too far behind. Fix it, skip its event or remove it, or raise akka-raft.max-event-backlog",
+                "an event handler is too far behind. Fix, release or remove it, skip its event, or raise akka-raft.max-event-backlog",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
         };
         return rejected.Explain(words);

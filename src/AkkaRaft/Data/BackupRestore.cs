@@ -14,8 +14,8 @@ internal static class BackupRestore
     /// other default values than the backup. <c>marked</c> is the directory that gets a <see cref="BackupMark"/>, if any.
     /// </remarks>
     public static async Task<bool> RunAsync(
-        ActorSystem system, IStateMachine machine, Action<string?> requireDefaults, RaftSettings settings, string file, long history = 0,
-        DataDirectory? marked = null)
+        ActorSystem system, IStateMachine machine, Action<string?> requireDefaults, RaftSettings settings, string file, bool hold,
+        long history = 0, DataDirectory? marked = null)
     {
         var journal = new JournalAccess(system, settings.PersistenceId, settings.JournalPluginId);
         await using var closing = journal.ConfigureAwait(false);
@@ -30,14 +30,14 @@ internal static class BackupRestore
         }
 
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
-        var seed = new ClusterBootstrap(settings, StateFormats.Of(machine));
-        var snapshot = WriteSnapshot(seed, restorable, requireDefaults, file);
+        var seed = new ClusterBootstrap(settings, StateFormats.Of(machine)) { IsAskedToHold = hold };
+        var (snapshot, sourceClusterId) = WriteSnapshot(seed, restorable, requireDefaults, file);
         marked?.WhileLocked(() => BackupMark.Write(marked, file));
-        await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, history)]).ConfigureAwait(false);
+        await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, sourceClusterId, history)]).ConfigureAwait(false);
         return true;
     }
 
-    private static SnapshotMetadata WriteSnapshot(
+    private static (SnapshotMetadata Snapshot, string SourceClusterId) WriteSnapshot(
         ClusterBootstrap seed, ISnapshotStateMachine machine, Action<string?> requireDefaults, string file)
     {
         try
@@ -56,7 +56,7 @@ internal static class BackupRestore
             }
 
             requireDefaults(reader.Header.Defaults);
-            return seed.WriteSnapshot(reader, file, isBackup: true, machine);
+            return (seed.WriteSnapshot(reader, file, isBackup: true, machine), reader.Header.ClusterId);
         }
         catch (Exception cause) when (cause is not (RaftConfigurationException or UnsupportedVersionException))
         {

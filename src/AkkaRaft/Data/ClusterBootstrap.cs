@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
@@ -36,6 +37,9 @@ internal sealed class ClusterBootstrap
     /// <summary>The journal's first record.</summary>
     public JournalOwner Owner { get; }
 
+    /// <summary>Whether to hold the event handlers and timers even if the cluster keeps its id.</summary>
+    public bool IsAskedToHold { get; init; }
+
     /// <summary>
     /// Returns the error for a restore or a recovery with <c>akka-raft.join = on</c>. The other members must confirm the new cluster, and a
     /// server that waits to be added confirms none.
@@ -44,22 +48,22 @@ internal sealed class ClusterBootstrap
         "akka-raft.join", "on", "a restore or a recovery forms a new cluster. Turn it off on all members until that cluster has a leader");
 
     /// <summary>The records that follow <see cref="Owner"/> if the cluster starts from a backup.</summary>
-    public object[] RecordsAfter(SnapshotMetadata restored, long history = 0)
+    public object[] RecordsAfter(SnapshotMetadata restored, string sourceClusterId, long history = 0)
     {
         var term = restored.LastIncludedTerm.Next;
         return
         [
             new TermAndVote(term, null, history),
             new SnapshotRecorded(restored, Installed: false),
-            NewMembers(restored.LastIncludedIndex, term, restored.Configuration),
+            NewMembers(restored.LastIncludedIndex, term, restored.Configuration, sourceClusterId),
         ];
     }
 
     /// <summary>
-    /// Returns the entry that makes this server the only voter, because no other server has the data. The others catch up as learners,
-    /// and commands wait until a majority votes.
+    /// Returns the entries that make this server the only voter, because no other server has the data. The others catch up as learners,
+    /// and commands wait until a majority votes. A copy is held from these entries on.
     /// </summary>
-    public EntriesAppended NewMembers(LogIndex last, Term term, ClusterConfiguration former)
+    public EntriesAppended NewMembers(LogIndex last, Term term, ClusterConfiguration former, string sourceClusterId)
     {
         var others = _settings.Members.Select(member => member.Id).Where(member => member != _settings.ServerId).ToList();
 
@@ -73,7 +77,8 @@ internal sealed class ClusterBootstrap
             Origin = former.Origin,
             Format = former.Format,
         };
-        return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members.AwaitingMajority()))]);
+        var isHeld = RestoreHold.IsNeeded(sourceClusterId, _settings.ClusterId, IsAskedToHold);
+        return new EntriesAppended(RestoreHold.FirstEntries(last, term, members.AwaitingMajority(), isHeld));
     }
 
     /// <summary>Writes a backup or a survivor's snapshot into the server's folder, with the new cluster's id.</summary>

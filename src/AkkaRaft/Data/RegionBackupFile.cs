@@ -89,17 +89,20 @@ internal sealed class RegionBackupFile : IDisposable
     /// </remarks>
     public long FirstHistoryOf(SavedRegion region)
     {
-        var saved = region.Groups.Index().Where(group => group.Item.Source != GroupSource.None);
-        var counts = saved.CountBy(group => FirstHistoryOf(region, group.Index));
+        var counts = HeadersOf(region).CountBy(header => header.Configuration.FirstHistory);
         return counts.OrderByDescending(count => count.Value).ThenBy(count => count.Key).FirstOrDefault().Key;
     }
 
+    /// <summary>Reads the headers of the groups that the backup has, one at a time.</summary>
+    public IEnumerable<SnapshotHeader> HeadersOf(SavedRegion region) =>
+        region.Groups.Index().Where(group => group.Item.Source != GroupSource.None).Select(group => HeaderOf(region, group.Index));
+
     public void Dispose() => _zip.Dispose();
 
-    private long FirstHistoryOf(SavedRegion region, int group)
+    private SnapshotHeader HeaderOf(SavedRegion region, int group)
     {
         using var blocks = OpenGroup(region, group);
-        return new SnapshotFileReader(blocks).Header.Configuration.FirstHistory;
+        return new SnapshotFileReader(blocks).Header;
     }
 
     private void Verify()

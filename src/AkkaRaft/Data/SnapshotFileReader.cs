@@ -80,7 +80,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             Leader =
                 new NoOp { LeaderBuildId = ProtoReader.Number(header.LeaderBuildId), LeaderMark = ProtoReader.Number(header.LeaderMark) },
             Defaults = header.Defaults.Length == 0 ? null : header.Defaults,
-            Context = context with { Now = ProtoReader.Utc(header.Now) },
+            Context = context with { Now = ProtoReader.Utc(header.Now), IsHeld = header.IsHeld },
             Rows = new RowTotals(ProtoReader.Number(header.Rows), header.RowsHash),
             LinkedFiles = header.LinkedFiles.Count == 0 ? [] : header.LinkedFiles.Select(FromProto).ToArray(),
         };

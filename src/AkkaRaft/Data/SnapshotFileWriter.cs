@@ -38,6 +38,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             IsRestored = header.IsRestored,
             StateMachineTime = header.StateMachineTime.Ticks,
             Now = header.Context.Now.Ticks,
+            IsHeld = header.Context.IsHeld,
             Skipped = { header.Skipped.Select(index => index.Value) },
             LastDecided = header.LastDecided.Value,
             LastFailedTimer = header.LastFailedTimer.Value,

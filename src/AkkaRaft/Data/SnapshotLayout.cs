@@ -37,7 +37,7 @@ internal sealed record SnapshotHeader(
     /// <summary>The default values that the state, the rows and the commands so far have left out, or null.</summary>
     public string? Defaults { get; init; }
 
-    /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
+    /// <summary>The time, timers and events. The timers and events follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 
     /// <summary>What the tables hold. The rows follow the sessions in blocks of their own, unless they are in linked files.</summary>

@@ -20,7 +20,8 @@ internal static class SurvivorRecovery
     private const int RecordsPerBatch = 16;
 
     /// <summary>Fills the journal from the survivor's data, as <see cref="Raft.RecoverAsync"/> describes.</summary>
-    public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, RaftServerOptions source)
+    public static async Task<bool> RunAsync(
+        ActorSystem system, IStateMachine machine, RaftSettings settings, RaftServerOptions source, bool hold)
     {
         var path = source.DataDirectory!;
         var mark = Path.Combine(path, UsedMark);
@@ -57,7 +58,7 @@ internal static class SurvivorRecovery
 
         // Create the file first, so that a read-only directory is refused before anything is written.
         using var used = new DurableFile($"{mark}.unfinished");
-        await WriteAsync(journal, settings, survivor, progress: null).ConfigureAwait(false);
+        await WriteAsync(journal, settings, survivor, hold, progress: null).ConfigureAwait(false);
         used.Write("A cluster was recovered from this directory. Delete this file to recover from it again.\n"u8);
         used.Keep(mark);
         return true;
@@ -76,9 +77,10 @@ internal static class SurvivorRecovery
     }
 
     /// <summary>Writes all of the survivor's entries, committed or not. Its files are not modified.</summary>
-    public static async Task WriteAsync(JournalAccess journal, RaftSettings settings, InspectedDirectory survivor, IWorkProgress? progress)
+    public static async Task WriteAsync(
+        JournalAccess journal, RaftSettings settings, InspectedDirectory survivor, bool hold, IWorkProgress? progress)
     {
-        var seed = new ClusterBootstrap(settings, survivor.Journal.Owner!.StateFormat);
+        var seed = new ClusterBootstrap(settings, survivor.Journal.Owner!.StateFormat) { IsAskedToHold = hold };
         foreach (var batch in RecordsOf(seed, survivor, progress).Chunk(RecordsPerBatch))
         {
             await journal.WriteAsync(batch).ConfigureAwait(false);
@@ -132,7 +134,8 @@ internal static class SurvivorRecovery
             yield return new EntriesAppended(entries);
         }
 
-        yield return seed.NewMembers(state.LastIndex, term, survivor.Journal.Configuration ?? ClusterConfiguration.Empty);
+        var former = survivor.Journal.Configuration ?? ClusterConfiguration.Empty;
+        yield return seed.NewMembers(state.LastIndex, term, former, survivor.Journal.Owner!.ClusterId);
     }
 
     private static SnapshotMetadata CopySnapshot(ClusterBootstrap seed, InspectedSnapshot source, IWorkProgress? progress)

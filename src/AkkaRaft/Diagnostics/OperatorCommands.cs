@@ -34,6 +34,9 @@ internal sealed record OperatorCommands(string Options)
     /// <summary>The command that shows the whole region, if these commands are for one of its groups; otherwise null.</summary>
     public string? RegionOverview { get; private init; }
 
+    /// <summary>The commands for all groups of the region, if these are for one of its groups; otherwise null.</summary>
+    public OperatorCommands? ForAllGroups { get; private init; }
+
     /// <summary>Returns the commands for servers at these actor paths, or for a region on the nodes at these addresses.</summary>
     public static OperatorCommands At(params IEnumerable<string> contacts)
     {
@@ -69,6 +72,7 @@ internal sealed record OperatorCommands(string Options)
         new($" --region {region} --group {(group == RegionGroup.Placement ? "placement" : group)}{Options}")
         {
             RegionOverview = OverviewOf(region),
+            ForAllGroups = new($" --region {region}{Options}"),
         };
 
     public string OverviewOf(string region) => Quote($"groups {region}");

@@ -10,7 +10,7 @@ internal sealed record ReadEvents(long After, int MaxBytes) : IServerQuery
 {
     /// <summary>
     /// The event handler that reads, or empty. If set, the read starts no earlier than this handler's position, and waits while the handler
-    /// is not registered.
+    /// is held or not registered.
     /// </summary>
     public string Handler { get; init; } = "";
 

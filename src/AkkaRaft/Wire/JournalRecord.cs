@@ -96,6 +96,7 @@ internal static class JournalRecord
     {
         ConfigurationChange change => ClusterFormat.NeededFor(change.Configuration),
         DigestEntry or Resync => ClusterFormat.Digests,
+        HoldChange => ClusterFormat.Holds,
         _ => ClusterFormat.Base,
     };
 

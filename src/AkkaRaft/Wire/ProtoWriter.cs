@@ -276,6 +276,7 @@ internal static partial class ProtoWriter
         CloseSession close => new() { CloseSession = close.SessionId.Value },
         TimeEntry time => new() { PartTime = new() { Part = (int)time.Part, Elapsed = time.Elapsed.Ticks, Idle = time.Idle.Ticks } },
         FireTimer => new() { FireTimer = true },
+        HoldChange change => new() { Hold = change.IsHeld },
         HandlerChange(var name, var action, var position) =>
             new() { HandlerChange = new() { Handler = name, Action = (int)action, Position = position } },
         SkipEntry { Error: { } error } skip => new() { FailCommand = new() { Index = skip.Skipped.Value, Error = error } },

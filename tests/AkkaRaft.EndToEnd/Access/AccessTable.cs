@@ -60,6 +60,7 @@ internal static class AccessTable
         (new ProposeRequest(new CloseSession(new SessionId(1))), User, Role.Client),
         (new ProposeRequest(new SkipEntry(new LogIndex(1))), Root, Role.Member),
         (new ProposeRequest(Resync.Instance), Root, Role.Member),
+        (new ProposeRequest(HoldChange.Release), Root, Role.Member),
         (new ProposeRequest(new ActivateVersion(1)), Root, Role.Member),
         (new ProposeRequest(new HandlerChange("unknown", HandlerAction.Remove)), Root, Role.Member),
         (new ProposeRequest(new CompareStates()), Root, Role.Member),

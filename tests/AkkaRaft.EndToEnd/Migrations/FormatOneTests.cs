@@ -94,6 +94,7 @@ public sealed class FormatOneTests(ITestOutputHelper output) : IDisposable
 
         await using var host = new TestHost(akka => akka.WithRaft<SeatsSample::Seats>(raft =>
         {
+            raft.ClusterId = "seats";
             raft.ServerId = "restored";
             raft.AddMembers($"restored=127.0.0.1:{port}").UseSqlite(Path.Combine(_folder.Path, "restored"));
             raft.RestoreFrom = Backup;

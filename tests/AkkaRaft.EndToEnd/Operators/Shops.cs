@@ -47,6 +47,12 @@ internal sealed class Shops(ShopKind kind) : HostNodes
     /// <summary>Whether the nodes that start run a second region, <c>guests</c>.</summary>
     public bool HasSecondRegion { get; set; }
 
+    /// <summary>The cluster id of the default state machine, if it is not the name of the actor system.</summary>
+    public string? ClusterId { get; init; }
+
+    /// <summary>Whether a restore asks for a hold.</summary>
+    public bool Holds { get; init; }
+
     public static int GroupOf(string order) => int.Parse(Extractor.ShardId(order));
 
     public RaftRegion RegionOn(int node) => RaftRegion.Get(Hosts[node].System, "orders");
@@ -127,6 +133,9 @@ internal sealed class Shops(ShopKind kind) : HostNodes
         void ConfigureDefault(RaftServerOptions raft)
         {
             raft.ServerId = IdOf(node);
+            raft.ClusterId = ClusterId;
+            raft.RestoreFrom = node == 0 ? RestoreFrom : null;
+            raft.HoldAfterRestore = Holds;
             raft.AddMembers(All.Select(member => $"{IdOf(member)}={AddressOf(member)}"));
             WithJournal(raft, node);
         }
@@ -136,6 +145,7 @@ internal sealed class Shops(ShopKind kind) : HostNodes
         void ConfigureRegion(RaftRegionOptions region)
         {
             region.RestoreFrom = node == 0 ? RestoreFrom : null;
+            region.HoldAfterRestore = Holds;
             region.Join = node != 0 && RestoreFrom is not null;
             WithJournal(region, node);
         }

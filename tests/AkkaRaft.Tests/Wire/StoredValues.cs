@@ -97,6 +97,7 @@ internal static class StoredValues
     public static Gen<EntryPayload> Payloads { get; } = Gen.OneOf(
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance, Resync.Instance),
+        Gen.Elements<EntryPayload>(HoldChange.Hold, HoldChange.Release),
         Counts.Select(EntryPayload (buildId) => new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2, Defaults = $"{buildId}" }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         from times in Times.ArrayOf(2)
@@ -174,9 +175,13 @@ internal static class StoredValues
         from names in Text.UpTo(2)
         from positions in Counts.ArrayOf(names.Length)
         from hasEvents in Flag
+        from isHeld in Flag
         let log = new EventsCapture(next, discarded, (ulong)hash, events, [.. names.Distinct().Zip(positions, KeyValuePair.Create)])
         select new ContextCapture(
-            now, [.. timers.Select((timer, at) => timer with { Number = at + 1 })], hasEvents ? log : EventsCapture.Empty);
+            now, [.. timers.Select((timer, at) => timer with { Number = at + 1 })], hasEvents ? log : EventsCapture.Empty)
+        {
+            IsHeld = isHeld,
+        };
 
     public static Gen<SnapshotHeader> Headers =>
         from cluster in Text

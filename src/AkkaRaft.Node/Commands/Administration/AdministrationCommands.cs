@@ -6,7 +6,7 @@ using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
-/// <summary>The commands <c>transfer</c>, <c>skip</c>, <c>resync</c> and <c>activate</c>.</summary>
+/// <summary>The commands <c>transfer</c>, <c>skip</c>, <c>resync</c>, <c>release</c> and <c>activate</c>.</summary>
 internal static class AdministrationCommands
 {
     public static Command CreateTransfer()
@@ -50,6 +50,14 @@ internal static class AdministrationCommands
             await call.LoginAsync();
             await call.Client.ResyncAsync();
             call.Print("If a server has diverged, it now takes the leader's state. Any other keeps its own.", new { resync = true });
+        }, RegionScope.EachGroup);
+
+    public static Command CreateRelease() =>
+        ClientCall.Define("release", "Lets the event handlers and timers of a restored copy act.", [], async call =>
+        {
+            await call.LoginAsync();
+            await call.Client.ReleaseHoldAsync();
+            call.Print("Event handlers and timers are released.", new { released = true });
         }, RegionScope.EachGroup);
 
     public static Command CreateActivate()

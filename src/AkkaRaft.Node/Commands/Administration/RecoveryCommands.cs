@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
@@ -18,15 +19,16 @@ internal static class RecoveryCommands
     public static Command CreateRestore()
     {
         var file = new Argument<string>("FILE") { Description = "The backup." }.ForPath();
+        var hold = HoldOption();
         var command = new Command(
             "restore",
             "Restores a backup into one node's empty data directory. Run it for one member, and start the others with empty"
                 + " data directories. They receive the data from the restored member.")
         {
-            file,
+            file, hold,
         };
         var options = new NodeOptions().AddTo(command);
-        command.SetAction(parsed => RestoreAsync(parsed.GetRequiredValue(file), options.Read(parsed)));
+        command.SetAction(parsed => RestoreAsync(parsed.GetRequiredValue(file), options.Read(parsed), parsed.GetValue(hold)));
         return command;
     }
 
@@ -35,21 +37,25 @@ internal static class RecoveryCommands
         var data = new Argument<string>("DATA_DIR") { Description = "The survivor's data directory. It is not changed." }.ForPath();
         var journal = InspectCommand.JournalOption();
         var snapshots = InspectCommand.SnapshotsOption();
+        var hold = HoldOption();
         var accepted = new Option<bool>(Confirmation) { Description = "Proceed. Without this, the command only shows what would be lost." };
         var command = new Command(
             "recover",
             "Rebuilds a cluster from the data of one survivor, when a majority of the members has lost its data permanently.")
         {
-            data, journal, snapshots, accepted,
+            data, journal, snapshots, hold, accepted,
         };
         var options = new NodeOptions().AddTo(command);
         command.SetAction(parsed => RecoverAsync(
             parsed.GetRequiredValue(data), parsed.GetValue(journal), parsed.GetValue(snapshots), options.Read(parsed),
-            parsed.GetValue(accepted)));
+            parsed.GetValue(hold), parsed.GetValue(accepted)));
         return command;
     }
 
-    private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file)
+    private static Option<bool> HoldOption() =>
+        new("--hold") { Description = "Hold event handlers and timers until they are released. Another cluster id always holds them." };
+
+    private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file, bool hold)
     {
         if (File.Exists(backupFile) && RegionBackupFile.IsOne(backupFile))
         {
@@ -67,7 +73,7 @@ internal static class RecoveryCommands
                 throw new NodeException($"{backup.Path} cannot be restored: {backup.Error}", ExitCodes.Failure);
             }
 
-            var directory = await new DataRecovery(node, progress).RestoreAsync(backup);
+            var directory = await new DataRecovery(node, hold, progress).RestoreAsync(backup);
             return (backup, directory);
         });
         var header = restored.Header!;
@@ -75,10 +81,12 @@ internal static class RecoveryCommands
         TextOutput.Print(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
             + $" '{header.ClusterId}'. Client sessions were closed{kept}. {NextSteps(settings)}");
+        PrintHold(settings, header.ClusterId, hold || header.Context.IsHeld);
         return ExitCodes.Success;
     }
 
-    private static async Task<int> RecoverAsync(string data, string? journal, string? snapshots, NodeConfiguration file, bool accepted)
+    private static async Task<int> RecoverAsync(
+        string data, string? journal, string? snapshots, NodeConfiguration file, bool hold, bool accepted)
     {
         var node = NodeSettings.Load(file);
         var settings = node.Server;
@@ -100,18 +108,29 @@ internal static class RecoveryCommands
             throw new NodeException($"Nothing was changed. To proceed, pass {Confirmation}.", ExitCodes.WrongUse);
         }
 
-        var path = await WorkProgress.ShowAsync(json: false, progress => new DataRecovery(node, progress).RecoverAsync(survivor));
+        var path = await WorkProgress.ShowAsync(json: false, progress => new DataRecovery(node, hold, progress).RecoverAsync(survivor));
         TextOutput.Print(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', with the data of '{survivor.Identity.Server}'."
             + $" {NextSteps(settings)}");
+        PrintHold(settings, survivor.Journal.Owner!.ClusterId, hold);
         return ExitCodes.Success;
     }
+
+    private static void PrintHold(RaftSettings settings, string sourceClusterId, bool isAsked)
+    {
+        if (RestoreHold.IsNeeded(sourceClusterId, settings.ClusterId, isAsked))
+        {
+            TextOutput.Print($"Event handlers and timers are held. To let them act, run {CommandsFor(settings).Quote("release")}.");
+        }
+    }
+
+    private static OperatorCommands CommandsFor(RaftSettings settings) =>
+        OperatorCommands.At(settings.Members.First(member => member.Id == settings.ServerId).ContactPath);
 
     private static string NextSteps(RaftSettings settings)
     {
         var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
-        var self = settings.Members.First(member => member.Id == settings.ServerId);
-        var form = OperatorCommands.At(self.ContactPath).Quote("form --without MEMBER");
+        var form = CommandsFor(settings).Quote("form --without MEMBER");
         return others.Count == 0
             ? "Start it."
             : $"Start it, and start {string.Join(", ", others)} with empty data directories. Keep their old directories, which may"

@@ -27,11 +27,12 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
     private readonly Dictionary<string, HashSet<WaitingReader>> _waiting = [];
     private long _wokenUpTo;
     private long _bytesSinceUpdate;
+    private bool _hasHeldHandler;
 
     public object Answer(ReadEvents query)
     {
         var events = user.State.Context.Events;
-        long? after = query.Handler.Length == 0 ? query.After : events.PositionOf(query.Handler);
+        long? after = query.Handler.Length == 0 ? query.After : PositionOf(query.Handler);
         var maxBytes = Math.Min(Math.Min(query.MaxBytes, settings.MaxAnswerBytes), MaxPageBytes) - PageOverheadBytes;
         var page = after is { } position ? events.After(Math.Max(position, query.After), maxBytes) : [];
         if (page is [])
@@ -51,6 +52,12 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
     /// <summary>Wakes the readers that have new events to read. Call this after each batch of entries.</summary>
     public void WakeIfPublished()
     {
+        if (_hasHeldHandler && !user.State.Context.IsHeld)
+        {
+            _hasHeldHandler = false;
+            Wake(entity: "");
+        }
+
         var last = user.State.Context.Events.Last;
         if (last == _wokenUpTo)
         {
@@ -78,6 +85,18 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
 
     private static string EntityOf(StoredEvent stored) =>
         stored.Payload.SerializerId == EntityPayload.SerializerId ? EntityPayload.Unwrap(stored.Payload).Id : "";
+
+    /// <summary>Returns the position after which a handler may read, or null if it must wait.</summary>
+    private long? PositionOf(string handler)
+    {
+        if (user.State.Context.IsHeld)
+        {
+            _hasHeldHandler = true;
+            return null;
+        }
+
+        return user.State.Context.Events.PositionOf(handler);
+    }
 
     private List<string> EntitiesToWake()
     {

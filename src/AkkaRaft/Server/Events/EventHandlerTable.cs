@@ -12,7 +12,9 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
     private readonly Dictionary<string, HandlerFailed> _failures = [];
     private readonly EventAges _ages = new(settings.MaxEventDelay);
 
-    public bool HasBacklog => server.Protocol.State.Handlers is { Count: > 0 } handlers && handlers.Any(handler => handler.Backlog > 0);
+    /// <summary>Whether a handler has work to do. A held handler has none, so the wait of its events counts from the release.</summary>
+    public bool HasBacklog =>
+        server.Protocol.State is { IsHeld: false, Handlers: { Count: > 0 } handlers } && handlers.Any(handler => handler.Backlog > 0);
 
     /// <summary>
     /// Notes the ages of the events while a handler has a backlog. Followers note them too, so that a new leader knows them.
@@ -46,19 +48,30 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
             yield return new(ProblemKind.EventHandlerFails, string.Join("; ", failures));
         }
 
-        var lags = server.Protocol.State.Handlers.Select(WhyLagging).OfType<string>().ToList();
-        if (lags.Count > 0)
+        if (server.Protocol.State.IsHeld)
+        {
+            yield return new(ProblemKind.Held, DescribeHold(server));
+        }
+        else if (server.Protocol.State.Handlers.Select(WhyLagging).OfType<string>().ToList() is { Count: > 0 } lags)
         {
             yield return new(ProblemKind.EventHandlerLags, string.Join("; ", lags));
         }
 
         if (server.Protocol.OverloadedHandler is { } overloaded)
         {
-            yield return new(ProblemKind.EventBacklogFull, $"commands are rejected: {Describe(overloaded)} (akka-raft.max-event-backlog)");
+            yield return new(
+                ProblemKind.EventBacklogFull, $"commands are rejected (akka-raft.max-event-backlog): {WhyFull(overloaded, server)}");
         }
     }
 
-    public static string Describe(HandlerProgress handler) => $"the event handler '{handler.Name}' has {handler.Backlog} events to handle";
+    public static string WhyFull(HandlerProgress handler, ServerContext server) =>
+        server.Protocol.State.IsHeld ? $"{Describe(handler)}, but {DescribeHold(server)}" : Describe(handler);
+
+    private static string Describe(HandlerProgress handler) => $"the event handler '{handler.Name}' has {handler.Backlog} events to handle";
+
+    private static string DescribeHold(ServerContext server) =>
+        "event handlers and timers are held, because this is a restored copy. To let them act, run "
+        + (server.Commands.ForAllGroups ?? server.Commands).Quote("release");
 
     /// <summary>
     /// Returns a handler's status, with its failure if this server leads. A failure is over once the handler's committed position has

@@ -82,9 +82,13 @@ internal sealed class ProblemMonitor(
     public IReadOnlyList<ServerProblem> LogChanges()
     {
         var all = Current();
-        _log.Update([.. all.Where(problem => !LoggedElsewhere.Contains(problem.Kind))]);
+        _log.Update([.. all.Where(IsLoggedHere)]);
         return all;
     }
+
+    /// <remarks>A region's node logs a hold once for all its replicas.</remarks>
+    private bool IsLoggedHere(ServerProblem problem) =>
+        problem.Kind == ProblemKind.Held ? setup.Replica is null : !LoggedElsewhere.Contains(problem.Kind);
 
     /// <summary>Describes the protocol's verdict, with the worst reason last.</summary>
     private IEnumerable<ServerProblem> Unhealthy()
@@ -195,7 +199,7 @@ internal sealed class ProblemMonitor(
                 + $" stop this node, delete {setup.Cut?.Path}, and start it again. That gives up the write");
         }
 
-        if (server.Protocol.State.FailingTimers is var (count, first))
+        if (server.Protocol.State is { IsHeld: false, FailingTimers: var (count, first) })
         {
             var which = count == 1 ? "the timer" : $"{count} timers, among them";
             yield return new(

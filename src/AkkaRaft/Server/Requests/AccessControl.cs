@@ -171,7 +171,7 @@ internal sealed class AccessControl(
 
     private static bool IsAdministrative(PendingRequest request) =>
         request.Message is TransferRequest or ChangeMembersRequest
-            or ProposeRequest { Entry: SkipEntry { Error: null } or Resync or ActivateVersion or HandlerChange };
+            or ProposeRequest { Entry: SkipEntry { Error: null } or Resync or ActivateVersion or HandlerChange or HoldChange };
 
     private Rejection? Check(PendingRequest request) =>
         gate.MayAdminister(request) ? null : Rejection.Of(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);

@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
@@ -27,7 +28,7 @@ internal sealed class LeaderWrites(
 
     /// <summary>Whether a write shares a proposal with the other entries of its batch.</summary>
     public static bool IsProposal(PendingRequest write) =>
-        write.Entry is SessionCommand or Command or OpenSession or CloseSession or HandlerChange;
+        write.Entry is SessionCommand or Command or OpenSession or CloseSession or HandlerChange or HoldChange { IsHeld: false };
 
     /// <summary>Whether a write is a skip, an activation, a resync or a comparison.</summary>
     public static bool IsDecision(PendingRequest write) =>
@@ -196,6 +197,12 @@ internal sealed class LeaderWrites(
         }
 
         var proposal = (ProposeRequest)request.Message;
+        if (proposal.Entry is HoldChange && server.Protocol.Configuration.Format is < ClusterFormat.Holds and var format)
+        {
+            // A member may be unable to read the entry.
+            return Rejection.Of(RejectionReason.InvalidChange, $"nothing is held, because the cluster has format {format}");
+        }
+
         var command = proposal.Payload;
         if (command is null || command.Data.Length > setup.Settings.Protocol.MaxCommandBytes)
         {
@@ -211,7 +218,7 @@ internal sealed class LeaderWrites(
         // A retry may only be asking for the result of a command that is already in the log.
         if (server.Protocol.OverloadedHandler is { } handler && !proposal.IsFromHandler && proposal.RetriedIn == Term.Zero)
         {
-            return Rejection.Of(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
+            return Rejection.Of(RejectionReason.EventBacklog, EventHandlerTable.WhyFull(handler, server));
         }
 
         try

@@ -22,6 +22,7 @@ internal readonly record struct AuditEvent(string Name, string Details = "")
         ProposeRequest { Entry: HandlerChange { Action: HandlerAction.Skip } skip } =>
             new("a skip", $"of event {skip.Position} for the handler '{skip.Handler}'"),
         ProposeRequest { Entry: HandlerChange change } => new("a change of an event handler", $"({change.Action} '{change.Handler}')"),
+        ProposeRequest { Entry: HoldChange } => new("a release of the event handlers and timers"),
         ProposeRequest { Entry: Resync } => new("a resync"),
         ProposeRequest { Entry: CompareStates } => new("a comparison of states"),
         RegionRequest { NodeToRemove.Length: > 0 } removal => new("the removal of a node", removal.NodeToRemove),
