@@ -1,5 +1,6 @@
 // A bank on three hosts. Start each in its own terminal:    dotnet run -- --node 1 --version 1    (and --node 2, --node 3)
 // Then restart one host at a time with --version 2. Fees begin when the last host is upgraded, at the same entry on all three.
+// To see each command that has changed a balance, even with all hosts stopped:    dotnet run -- --audit bob
 using Akka.Hosting;
 using AkkaRaft;
 using AkkaRaft.Hosting;
@@ -10,14 +11,22 @@ using Microsoft.Extensions.Logging;
 
 var host = Host.CreateApplicationBuilder(args);
 int Option(string name, int fallback) => host.Configuration.GetValue(name, fallback);
+if (host.Configuration["audit"] is { } account)
+{
+    await Audit.PrintAsync("backups", account);
+    return;
+}
+
 host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new Bank(Option("version", 2)), raft =>
 {
     raft.ServerId = $"node{Option("node", 1)}";
     raft.AddMembers(Enumerable.Range(0, 3).Select(i => $"node{i + 1}=127.0.0.1:{Option("port", 6111) + i}"));
     raft.UseSqlite($"data/{raft.ServerId}");
     raft.BackupDirectory = "backups";
+    raft.ArchiveLog = true;
 
-    // The command line can set any option. If all disks are lost, start one host with --raft:RestoreFrom FILE, and the others as usual.
+    // The command line can set any option. If all disks are lost, start one host with --raft:RestoreFrom backups, and the others as usual.
+    // To go back to just before a mistake, add --raft:RestoreUpTo INDEX.
     host.Configuration.Bind("raft", raft);
 
     // With --tls DIRECTORY, the hosts use ca.pem, node1.pem, node1.key and so on from that directory. With --client-ca FILE,

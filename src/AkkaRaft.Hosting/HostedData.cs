@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Replay;
 
 namespace AkkaRaft.Hosting;
 
@@ -12,6 +13,8 @@ namespace AkkaRaft.Hosting;
 /// <param name="repair">The repair of the opened directory. Null in a test whose server has none.</param>
 internal sealed class HostedData(RaftServerOptions options, ActorSystem system, RaftSettings settings, DataRepair? repair)
 {
+    private const string UpToName = $"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.RestoreUpTo)}";
+
     private readonly BoundedLog _log = BoundedLog.For(system, typeof(HostedServer));
 
     private bool IsUsed => repair is { IsUsed: true };
@@ -22,6 +25,8 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
         { RestoreFrom.Length: > 0, RecoverFrom: { Length: > 0 } survivor } =>
             throw WrongSurvivor(survivor, $"{nameof(options.RestoreFrom)} is set too. Choose one of them"),
         { RestoreFrom: { Length: > 0 } backup } => RestoreAsync(stateMachine, backup),
+        { RestoreUpTo: { Length: > 0 } point } =>
+            throw new RaftConfigurationException(UpToName, $"'{point}'", $"it needs {nameof(options.RestoreFrom)}. Set both or neither"),
         { RecoverFrom: { Length: > 0 } survivor } => RecoverAsync(stateMachine, Path.GetFullPath(survivor)),
         _ => Task.CompletedTask,
     };
@@ -31,7 +36,8 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
 
     private async Task RestoreAsync(Func<IStateMachine> stateMachine, string backup)
     {
-        if (await Raft.RestoreAsync(system, stateMachine, settings, backup, options.HoldAfterRestore, repair).ConfigureAwait(false))
+        var point = ReplayPoint.Of(options.RestoreUpTo, UpToName);
+        if (await Raft.RestoreAsync(system, stateMachine, settings, backup, options.HoldAfterRestore, point, repair).ConfigureAwait(false))
         {
             _log.Info("Restored the backup {Backup}. Start the other members with empty data directories.", backup);
         }

@@ -13,6 +13,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
+using AkkaRaft.Replay;
 using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using AkkaRaft.StateMachines;
@@ -144,21 +145,29 @@ public sealed class Raft
     /// <param name="system">The actor system in which the server will run.</param>
     /// <param name="stateMachine">Creates an empty state machine, which must be able to read the backup.</param>
     /// <param name="settings">The server's settings.</param>
-    /// <param name="backupFile">The path of a file that <see cref="RaftClient.BackupAsync"/> or a schedule has written.</param>
+    /// <param name="backupFile">
+    /// The path of a file that <see cref="RaftClient.BackupAsync"/> or a schedule has written. A directory of backups, or an archive in it,
+    /// stands for its last entry.
+    /// </param>
     /// <param name="hold">
     /// Whether event handlers and timers wait for <see cref="RaftEvents.ReleaseHoldAsync"/>. Under another cluster id, they always do.
     /// </param>
+    /// <param name="upTo">See <see cref="RaftServerOptions.RestoreUpTo"/>.</param>
     /// <returns>False if the server has run before. Nothing is changed then, and the file is not opened.</returns>
-    /// <exception cref="RaftConfigurationException">The backup is missing, damaged, or belongs to another state machine.</exception>
+    /// <exception cref="RaftConfigurationException">
+    /// The backup is missing, damaged, or belongs to another state machine; or a replay cannot reach the point.
+    /// </exception>
     /// <exception cref="UnsupportedVersionException">The state machine's code is older than the version in the backup.</exception>
     /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
     public static Task<bool> RestoreAsync(
-        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, bool hold = false) =>
-        RestoreAsync(system, stateMachine, settings, backupFile, hold, opened: null);
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, bool hold = false,
+        string? upTo = null) =>
+        RestoreAsync(system, stateMachine, settings, backupFile, hold, ReplayPoint.Of(upTo, nameof(upTo)), opened: null);
 
     /// <summary>Restores a backup. A host passes the directory that it has opened itself.</summary>
     internal static async Task<bool> RestoreAsync(
-        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, bool hold, DataRepair? opened)
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile, bool hold, ReplayPoint? point,
+        DataRepair? opened)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -173,8 +182,19 @@ public sealed class Raft
 
         var file = Path.GetFullPath(backupFile);
         var defaults = new StoredDefaults(empty);
-        return await BackupRestore.RunAsync(system, empty, defaults.RequireOfSnapshot, settings, file, hold, marked: repair?.Data)
+        using var replayed = new ReplayedBackup(settings, stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
+        Func<string>? replay = ReplayedBackup.IsNeeded(file, point)
+            ? () => replayed.Write(file, point, header => header.WhyNotFor(empty.StateMachineName))
+            : null;
+        var isRestored = await BackupRestore
+            .RunAsync(system, empty, defaults.RequireOfSnapshot, settings, file, hold, marked: repair?.Data, replay: replay)
             .ConfigureAwait(false);
+        if (replayed.End is { } end)
+        {
+            BoundedLog.For(system).Info("{Server} has replayed {Backup} up to {End}.", settings.ServerId.Value, file, end);
+        }
+
+        return isRestored;
     }
 
     /// <summary>

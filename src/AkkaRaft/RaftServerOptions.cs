@@ -51,9 +51,16 @@ public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
 
     /// <summary>
     /// The path of a backup to start from. It is used only if this server has never run. Set it on one host; the others start empty and
-    /// receive the data from it. Unless all members are on loopback, the cluster then waits for <c>akkaraft form</c>.
+    /// receive the data from it. Unless all members are on loopback, the cluster then waits for <c>akkaraft form</c>. A
+    /// <see cref="BackupDirectory"/>, or an archive in it, stands for its last entry.
     /// </summary>
     public string? RestoreFrom { get; set; }
+
+    /// <summary>
+    /// The point up to which <see cref="RestoreFrom"/> replays its archive: the index of the last entry to keep, or a time with its zone,
+    /// such as <c>2030-01-31T14:05:00Z</c>.
+    /// </summary>
+    public string? RestoreUpTo { get; set; }
 
     /// <summary>
     /// The former data directory of one survivor, to rebuild a cluster whose majority has lost its data. Writes that the survivor lacks are

@@ -152,6 +152,21 @@ public sealed class RegionSafeguardTests
         Assert.Null(Record.Exception(() => DirectoryLock.Take(cluster.DirectoryOf(1)).Dispose()));
     }
 
+    [Fact]
+    public async Task An_archive_is_refused_and_the_advised_setting_lets_the_region_start()
+    {
+        using var backups = new TemporaryFolder();
+        await using var cluster = new RegionCluster();
+        const string advised = "akka-raft.state-machines.wallets.archive-log = off";
+        cluster.Hocon = $"{Schedule(backups.Path)}\nakka-raft.archive-log = on";
+
+        var refusal = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(1));
+        Assert.Contains(advised, refusal.Message);
+
+        cluster.Hocon += $"\n{advised}";
+        await cluster.LaunchAsync(2);
+    }
+
     private static string Schedule(string folder) =>
         $$"""akka-raft { backup-directory = "{{folder.Replace('\\', '/')}}", backup-interval = 1s, backups-to-keep = 2 }""";
 }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
@@ -6,6 +7,8 @@ using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Replay;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Data;
 
@@ -21,13 +24,28 @@ internal sealed class DataRecovery(NodeSettings node, bool hold, WorkProgress pr
 
     public Task<string> RestoreAsync(InspectedSnapshot backup)
     {
-        var seed = new ClusterBootstrap(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0) { IsAskedToHold = hold };
-        var source = backup.Header!.ClusterId;
-        return WriteAsync(journal => journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup), source)]));
+        var seed = SeedFor(Intact(backup));
+        return WriteAsync((journal, _) => RestoreAsync(journal, seed, backup));
+    }
+
+    /// <summary>Replays the store up to a point, and restores it. Returns the data directory, that state and its last entry.</summary>
+    public async Task<(string Path, InspectedSnapshot State, string End)> RestoreAsync(string source, ReplayPoint? point)
+    {
+        InspectedSnapshot? state = null;
+        string? end = null;
+        var path = await WriteAsync(async (journal, system) =>
+        {
+            Raft.Prepare(system);
+            using var replayed = new ReplayedBackup(WithSnapshots, () => new KeyValueStore(), new PayloadCodec(system, allowJson: false));
+            state = Intact(SnapshotInspection.Of(Replay(replayed, source, point), progress));
+            end = replayed.End;
+            await RestoreAsync(journal, SeedFor(state), state);
+        });
+        return (path, state!, end!);
     }
 
     public Task<string> RecoverAsync(InspectedDirectory survivor) =>
-        WriteAsync(journal => SurvivorRecovery.WriteAsync(journal, WithSnapshots, survivor, hold, progress));
+        WriteAsync((journal, _) => SurvivorRecovery.WriteAsync(journal, WithSnapshots, survivor, hold, progress));
 
     /// <summary>Throws if the survivor's data is unusable.</summary>
     public static void CheckSurvivor(InspectedDirectory survivor)
@@ -52,8 +70,33 @@ internal sealed class DataRecovery(NodeSettings node, bool hold, WorkProgress pr
         return command?.SerializerId == KeyValueSerializer.Id;
     }
 
+    private static string Replay(ReplayedBackup replayed, string source, ReplayPoint? point)
+    {
+        try
+        {
+            return replayed.Write(Path.GetFullPath(source), point, WhyNotReplayed);
+        }
+        catch (Exception cause) when (cause is ReplayFailedException or InvalidDataException or UnauthorizedAccessException)
+        {
+            throw new NodeException($"Nothing was restored. {cause.Message}", ExitCodes.Failure, cause);
+        }
+    }
+
+    private static string? WhyNotReplayed(SnapshotHeader header) => header.WhyNotFor(nameof(KeyValueStore)) is null
+        ? null
+        : $"a replay needs the code of {header.StateMachine}. Set RestoreFrom and RestoreUpTo in its host";
+
+    private static InspectedSnapshot Intact(InspectedSnapshot backup) =>
+        backup.Error is null ? backup : throw new NodeException($"{backup.Path} cannot be restored: {backup.Error}", ExitCodes.Failure);
+
+    private ClusterBootstrap SeedFor(InspectedSnapshot backup) =>
+        new(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0) { IsAskedToHold = hold };
+
+    private Task RestoreAsync(JournalAccess journal, ClusterBootstrap seed, InspectedSnapshot backup) =>
+        journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup), backup.Header!.ClusterId)]);
+
     /// <summary>Fills the node's empty journal, and returns the path of its data directory.</summary>
-    private async Task<string> WriteAsync(Func<JournalAccess, Task> write)
+    private async Task<string> WriteAsync(Func<JournalAccess, ActorSystem, Task> write)
     {
         var server = node.Server.ServerId.Value;
         using var directory = node.LockDirectory();
@@ -70,7 +113,7 @@ internal sealed class DataRecovery(NodeSettings node, bool hold, WorkProgress pr
                     ExitCodes.Failure);
             }
 
-            await write(journal);
+            await write(journal, offline.System);
         }
         catch (RaftJournalException failure)
         {

@@ -12,10 +12,11 @@ internal static class BackupRestore
     /// <remarks>
     /// With <c>history</c> 0, the server chooses one when it forms its cluster. <c>requireDefaults</c> throws if the state machine has
     /// other default values than the backup. <c>marked</c> is the directory that gets a <see cref="BackupMark"/>, if any.
+    /// For a restore to a point, <c>replay</c> returns the file to read instead. It runs only if the journal is empty.
     /// </remarks>
     public static async Task<bool> RunAsync(
         ActorSystem system, IStateMachine machine, Action<string?> requireDefaults, RaftSettings settings, string file, bool hold,
-        long history = 0, DataDirectory? marked = null)
+        long history = 0, DataDirectory? marked = null, Func<string>? replay = null)
     {
         var journal = new JournalAccess(system, settings.PersistenceId, settings.JournalPluginId);
         await using var closing = journal.ConfigureAwait(false);
@@ -31,18 +32,19 @@ internal static class BackupRestore
 
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
         var seed = new ClusterBootstrap(settings, StateFormats.Of(machine)) { IsAskedToHold = hold };
-        var (snapshot, sourceClusterId) = WriteSnapshot(seed, restorable, requireDefaults, file);
+        var (snapshot, sourceClusterId) = WriteSnapshot(seed, restorable, requireDefaults, file, replay);
         marked?.WhileLocked(() => BackupMark.Write(marked, file));
         await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, sourceClusterId, history)]).ConfigureAwait(false);
         return true;
     }
 
     private static (SnapshotMetadata Snapshot, string SourceClusterId) WriteSnapshot(
-        ClusterBootstrap seed, ISnapshotStateMachine machine, Action<string?> requireDefaults, string file)
+        ClusterBootstrap seed, ISnapshotStateMachine machine, Action<string?> requireDefaults, string file, Func<string>? replay)
     {
         try
         {
-            using var source = KnownFile.OpenToRead(file);
+            var path = replay?.Invoke() ?? file;
+            using var source = KnownFile.OpenToRead(path);
             var reader = new SnapshotFileReader(source);
             if (reader.Header.WhyNotFor(machine.StateMachineName) is { } why)
             {
@@ -56,7 +58,7 @@ internal static class BackupRestore
             }
 
             requireDefaults(reader.Header.Defaults);
-            return (seed.WriteSnapshot(reader, file, isBackup: true, machine), reader.Header.ClusterId);
+            return (seed.WriteSnapshot(reader, path, isBackup: true, machine), reader.Header.ClusterId);
         }
         catch (Exception cause) when (cause is not (RaftConfigurationException or UnsupportedVersionException))
         {

@@ -31,6 +31,11 @@ internal sealed record ReplayPoint(LogIndex? Index = null, DateTime? Time = null
             : null;
     }
 
+    /// <summary>Returns the point in an option, or null if the option is null.</summary>
+    /// <exception cref="RaftConfigurationException">It names no point. That includes an empty text, as from an unset variable.</exception>
+    public static ReplayPoint? Of(string? text, string option) =>
+        text is null ? null : Parse(text) ?? throw new RaftConfigurationException(option, $"'{text}'", $"it must be {Expected}");
+
     /// <summary>Writes a time in UTC as <see cref="Parse"/> reads it.</summary>
     public static string TextOf(DateTime time) => time.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 }

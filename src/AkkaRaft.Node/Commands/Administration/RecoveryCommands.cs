@@ -8,6 +8,7 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Replay;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
@@ -18,17 +19,23 @@ internal static class RecoveryCommands
 
     public static Command CreateRestore()
     {
-        var file = new Argument<string>("FILE") { Description = "The backup." }.ForPath();
+        var file = new Argument<string>("BACKUP") { Description = "A backup, or a directory of backups with their archive." }.ForPath();
+        var upTo = new Option<string?>("--up-to")
+        {
+            Description = "Replay the archive up to this index, or to a time such as 2030-01-31T14:05:00Z (default for a directory: its end).",
+            HelpName = "POINT",
+        };
         var hold = HoldOption();
         var command = new Command(
             "restore",
             "Restores a backup into one node's empty data directory. Run it for one member, and start the others with empty"
                 + " data directories. They receive the data from the restored member.")
         {
-            file, hold,
+            file, upTo, hold,
         };
         var options = new NodeOptions().AddTo(command);
-        command.SetAction(parsed => RestoreAsync(parsed.GetRequiredValue(file), options.Read(parsed), parsed.GetValue(hold)));
+        command.SetAction(parsed =>
+            RestoreAsync(parsed.GetRequiredValue(file), parsed.GetValue(upTo), options.Read(parsed), parsed.GetValue(hold)));
         return command;
     }
 
@@ -55,8 +62,11 @@ internal static class RecoveryCommands
     private static Option<bool> HoldOption() =>
         new("--hold") { Description = "Hold event handlers and timers until they are released. Another cluster id always holds them." };
 
-    private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file, bool hold)
+    private static async Task<int> RestoreAsync(string backupFile, string? upTo, NodeConfiguration file, bool hold)
     {
+        var point = upTo is null
+            ? null
+            : ReplayPoint.Parse(upTo) ?? throw new NodeException($"--up-to must be {ReplayPoint.Expected}.", ExitCodes.WrongUse);
         if (File.Exists(backupFile) && RegionBackupFile.IsOne(backupFile))
         {
             throw new NodeException(
@@ -65,21 +75,21 @@ internal static class RecoveryCommands
 
         var node = NodeSettings.Load(file);
         var settings = node.Server;
-        var (restored, path) = await WorkProgress.ShowAsync(json: false, async progress =>
+        var (path, restored, end) = await WorkProgress.ShowAsync(json: false, async progress =>
         {
-            var backup = SnapshotInspection.Of(backupFile, progress);
-            if (backup.Error is not null)
+            var recovery = new DataRecovery(node, hold, progress);
+            if (ReplayedBackup.IsNeeded(backupFile, point))
             {
-                throw new NodeException($"{backup.Path} cannot be restored: {backup.Error}", ExitCodes.Failure);
+                return await recovery.RestoreAsync(backupFile, point);
             }
 
-            var directory = await new DataRecovery(node, hold, progress).RestoreAsync(backup);
-            return (backup, directory);
+            var backup = SnapshotInspection.Of(backupFile, progress);
+            return (await recovery.RestoreAsync(backup), backup, $"entry {backup.Header!.LastIncludedIndex}");
         });
         var header = restored.Header!;
         var kept = restored.IsOfStore() ? "; leases were kept" : "";
         TextOutput.Print(
-            $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
+            $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to {end} of"
             + $" '{header.ClusterId}'. Client sessions were closed{kept}. {NextSteps(settings)}");
         PrintHold(settings, header.ClusterId, hold || header.Context.IsHeld);
         return ExitCodes.Success;
