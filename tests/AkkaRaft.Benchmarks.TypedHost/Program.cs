@@ -1,5 +1,5 @@
 // Arguments: immutable|mutable|disk FOLDER NODE CERTIFICATES PORT1 PORT2 PORT3, where NODE is 1, 2 or 3.
-// The host ends with its standard input.
+// The variable HOCON can have further settings. The host ends with its standard input.
 using System.Globalization;
 using Akka.Hosting;
 using AkkaRaft;
@@ -19,6 +19,11 @@ var builder = Host.CreateApplicationBuilder();
 builder.Services.AddRaftClient().AddAkka("seats", akka =>
 {
     akka.WithRaftLogging();
+    if (builder.Configuration["HOCON"] is { Length: > 0 } hocon)
+    {
+        akka.AddHocon(hocon, HoconAddMode.Prepend);
+    }
+
     akka.WithRaftTls($"{certificates}/ca.pem", $"{certificates}/node{node}.pem", $"{certificates}/node{node}.key");
     if (args[0] == "mutable")
     {

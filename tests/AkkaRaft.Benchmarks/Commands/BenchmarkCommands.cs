@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Benchmarks.Archive;
 using AkkaRaft.Benchmarks.LongLinks;
 
 namespace AkkaRaft.Benchmarks.Commands;
@@ -36,12 +37,14 @@ internal static class BenchmarkCommands
             SlowRequestCommand.Create(),
             FloodCommand.Create(),
             BackupCommand.Create(),
+            ArchiveCommand.Create(),
             LongLinksCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),
             PersistenceHostCommand.Create(),
             OverloadHostCommand.Create(),
             RowsCluster.CreateHostCommand(),
+            ReplayProcess.CreateCommand(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)

@@ -33,6 +33,9 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-benchmark-");
     private readonly List<Worker> _hosts = [];
 
+    /// <summary>Settings for all hosts.</summary>
+    public string Hocon { get; init; } = "";
+
     private IReadOnlyList<int> MemberPorts { get; set; } = Ports.Free(ClusterSettings.Nodes);
 
     private string DataFolder => Path.Combine(_folder.FullName, "data");
@@ -177,7 +180,8 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
         var directory = _folder.CreateSubdirectory("content").FullName;
         var ports = MemberPorts.Select(port => $"{port}");
         string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{place + 1}", certificates, .. ports];
-        return new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment);
+        var environment = new Dictionary<string, string?>(ClusterSettings.NodeEnvironment) { ["HOCON"] = Hocon };
+        return new Worker(directory, [program, .. arguments], environment);
     }
 
     private double CpuSeconds() => _hosts.Sum(host => ProcessFigures.CpuSecondsOf(host.Program.Id));

@@ -2,13 +2,15 @@ using AkkaRaft.Benchmarks.Reports;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 
-/// <summary>The typed host of two builds, with equal states in memory. Both clusters stay up, and take turns.</summary>
-/// <param name="current">The build that is measured.</param>
-/// <param name="baseline">The build that it is compared with.</param>
+/// <summary>Two clusters of the typed host, with equal states in memory. Both stay up, and take turns.</summary>
+/// <param name="current">The cluster that is measured.</param>
+/// <param name="baseline">The cluster that it is compared with.</param>
 /// <param name="records">The size of the state.</param>
 /// <param name="figures">Collects the results.</param>
 /// <param name="seconds">How long each turn of a load takes.</param>
-internal sealed class HostPair(Build current, Build baseline, int records, Figures figures, double seconds) : IDisposable
+internal sealed class HostPair(
+    (string Label, HostCluster Cluster) current, (string Label, HostCluster Cluster) baseline, int records, Figures figures, double seconds)
+    : IDisposable
 {
     private const int ManyCallers = 64;
 
@@ -19,8 +21,15 @@ internal sealed class HostPair(Build current, Build baseline, int records, Figur
     private static readonly Row Exit = new("until the leader's process has ended, s");
     private static readonly Row Return = new("from its start until it has caught up, s");
 
-    private readonly Side[] _sides =
-        [new(current.Label, new HostCluster(current.Host, records)), new(baseline.Label, new HostCluster(baseline.Host, records))];
+    private readonly Side[] _sides = [new(current.Label, current.Cluster), new(baseline.Label, baseline.Cluster)];
+
+    /// <summary>Compares two builds.</summary>
+    public HostPair(Build current, Build baseline, int records, Figures figures, double seconds)
+        : this(
+            (current.Label, new HostCluster(current.Host, records)), (baseline.Label, new HostCluster(baseline.Host, records)), records,
+            figures, seconds)
+    {
+    }
 
     public async Task PrepareAsync(double warmUpSeconds, CancellationToken cancellation)
     {
@@ -68,7 +77,7 @@ internal sealed class HostPair(Build current, Build baseline, int records, Figur
 
     public void Dispose() => Array.ForEach(_sides, side => side.Cluster.Dispose());
 
-    private static Row RateOf(int callers) => new($"commands/s, {callers} at once", Target: 0.95, IsHigherBetter: true);
+    public static Row RateOf(int callers) => new($"commands/s, {callers} at once", Target: 0.95, IsHigherBetter: true);
 
     private static Row CpuOf(int callers) => new($"CPU of all hosts per command, {callers} at once, us");
 
