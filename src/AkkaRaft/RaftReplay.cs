@@ -77,7 +77,7 @@ public sealed partial class RaftReplay : IAsyncDisposable
             : new RaftReplay(past, stateMachine, options, system);
     }
 
-    /// <summary>Opens a copy of a server's data directory. It reaches from the older snapshot to the last entry known to be committed.</summary>
+    /// <summary>Opens a copy of a server's data directory. It ends at the last entry that is known to be committed.</summary>
     /// <param name="server">Where the data is, such as <c>new RaftServerOptions().UseSqlite("copy")</c>, and how it keeps its rows.</param>
     /// <param name="stateMachine">Creates a new, empty state machine in each call.</param>
     /// <param name="system">An actor system with your Akka serializers, if you use any.</param>
@@ -204,7 +204,9 @@ public sealed partial class RaftReplay : IAsyncDisposable
     }
 
     private static Payload? PayloadOf(Answer answer) =>
-        answer is NoResultAnswer none ? throw new SerializationException($"The result is unavailable: {none.Why}") : ((ResultAnswer)answer).Result;
+        answer is NoResultAnswer none
+            ? throw new SerializationException($"The result is unavailable: {none.Why}")
+            : ((ResultAnswer)answer).Result;
 
     private static IStateMachine NewInstanceFrom(Func<IStateMachine> stateMachine)
     {

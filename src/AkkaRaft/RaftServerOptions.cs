@@ -92,8 +92,8 @@ public sealed record RaftServerOptions : IJournalOptions, IRaftOptions
     public int? BackupsToKeep { get; set; }
 
     /// <summary>
-    /// <c>akka-raft.archive-log</c>: whether to copy each committed entry to <see cref="BackupDirectory"/>, for <see cref="RaftReplay"/> and
-    /// for a restore to any point. Off by default.
+    /// <c>akka-raft.archive-log</c>: whether to copy each committed entry to <see cref="BackupDirectory"/>, for <see cref="RaftReplay"/>
+    /// and for a restore to any point. Off by default.
     /// </summary>
     public bool? ArchiveLog { get; set; }
 

@@ -153,6 +153,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-archive")]
     public async Task An_archive_is_refused_and_the_advised_setting_lets_the_region_start()
     {
         using var backups = new TemporaryFolder();
@@ -165,6 +166,7 @@ public sealed class RegionSafeguardTests
 
         cluster.Hocon += $"\n{advised}";
         await cluster.LaunchAsync(2);
+        await cluster.AwaitHealthAsync(2, HealthStatus.Unhealthy, "the region 'wallets' is not formed yet");
     }
 
     private static string Schedule(string folder) =>

@@ -117,7 +117,8 @@ internal static class ArchivedPast
         }
         catch (Exception cause) when (cause is InvalidDataException or Google.Protobuf.InvalidProtocolBufferException)
         {
-            throw new InvalidDataException($"{file} cannot be read: {FailureText.Of(cause)}. To use the other backups, move it aside.", cause);
+            var why = FailureText.Of(cause);
+            throw new InvalidDataException($"{file} cannot be read: {why}. To use the other backups, move it aside.", cause);
         }
     }
 

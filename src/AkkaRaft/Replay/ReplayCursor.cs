@@ -76,7 +76,8 @@ internal sealed class ReplayCursor(RecordedPast past, RaftSettings settings, Fun
     {
         if (index > past.Last || past.Starts.LastOrDefault(start => start.Index <= index) is not { } start)
         {
-            throw new ReplayFailedException($"{past.Path} reaches from entry {past.Starts[0].Index} to {past.Last}, not to {index}.", index);
+            throw new ReplayFailedException(
+                $"{past.Path} reaches from entry {past.Starts[0].Index} to {past.Last}, not to {index}.", index);
         }
 
         var state = _state is { } current && current.Index >= start.Index && current.Index <= index ? current : Load(start);
@@ -152,7 +153,8 @@ internal sealed class ReplayCursor(RecordedPast past, RaftSettings settings, Fun
         catch (Exception cause) when (start.File is not null)
         {
             // The user's Restore can throw anything.
-            throw new ReplayFailedException($"{start.File} cannot be read: {FailureText.Of(cause)}.", start.Index, cause);
+            var advice = cause is InvalidDataException && past.Starts.Count > 1 ? " To begin at another state, move it aside." : "";
+            throw new ReplayFailedException($"{start.File} cannot be read: {FailureText.Of(cause)}.{advice}", start.Index, cause);
         }
 
         _entries = past.Log.After(start.Index).GetEnumerator();

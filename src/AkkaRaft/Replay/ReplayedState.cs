@@ -56,8 +56,8 @@ internal sealed class ReplayedState : IApplierShell<Answer>, IDisposable
 
     bool IApplierShell<Answer>.IsBatchOverdue => false;
 
-    /// <summary>Applies the next entries. Only the last of them may be a <see cref="CompareStates"/>, so that each digest is checked.</summary>
-    /// <exception cref="ReplayFailedException">An entry throws, or the state contradicts a digest. This object is then of no use.</exception>
+    /// <summary>Applies the next entries. Only the last may be a <see cref="CompareStates"/>, so that each digest is checked.</summary>
+    /// <exception cref="ReplayFailedException">An entry throws, or the state contradicts a digest. The state is then useless.</exception>
     public void Apply(IReadOnlyList<RecordedEntry> recorded)
     {
         var entries = new LogEntry[recorded.Count];
@@ -132,7 +132,8 @@ internal sealed class ReplayedState : IApplierShell<Answer>, IDisposable
         {
             using var work = new WorkFolder(settings.SnapshotDirectory);
             work.Create();
-            using var file = EarlyEventStore.Convert(_start.Header, path, Path.Combine(work.Path, "converted")) ?? KnownFile.OpenToRead(path);
+            var converted = Path.Combine(work.Path, "converted");
+            using var file = EarlyEventStore.Convert(_start.Header, path, converted) ?? KnownFile.OpenToRead(path);
             var restored = SnapshotLoader.Load(file, path, StateMachines, rows);
             SnapshotLoader.RequireKeys(restored);
             return restored;

@@ -63,7 +63,8 @@ internal sealed class ServerStop(
             requests.Close();
         }
 
-        var isOver = phase == StopPhase.TimedOut || (phase == StopPhase.Finished && journal.PendingWrites == 0 && archive?.Finish() != false);
+        var isArchived = phase < StopPhase.Finished || archive?.Finish() != false;
+        var isOver = isArchived && (phase == StopPhase.TimedOut || (phase == StopPhase.Finished && journal.PendingWrites == 0));
         if (isOver && !_isReadyToStop)
         {
             LogUnfinishedWork(phase);

@@ -187,7 +187,8 @@ public sealed class ArchiveTests : IDisposable
         Time = DateTime.UnixEpoch.AddSeconds(index),
     };
 
-    private static IEnumerable<LogEntry> Entries(int first, int last) => Enumerable.Range(first, last - first + 1).Select(each => Entry(each));
+    private static IEnumerable<LogEntry> Entries(int first, int last) =>
+        Enumerable.Range(first, last - first + 1).Select(each => Entry(each));
 
     private static UnarchivedEntries Run(IEnumerable<LogEntry> entries)
     {

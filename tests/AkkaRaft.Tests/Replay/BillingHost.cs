@@ -20,7 +20,8 @@ public sealed class BillingHost : IDisposable
 
     public string PathOf(string name) => Path.Combine(_folder.Path, name);
 
-    public TestHost Create(string directory, Action<RaftServerOptions>? configure = null, string hocon = "", Func<Billing>? create = null) =>
+    public TestHost Create(
+        string directory, Action<RaftServerOptions>? configure = null, string hocon = "", Func<Billing>? create = null) =>
         new(akka => akka
             .AddHocon($"akka-raft.listen-before-forming = 1ms\n{hocon}", HoconAddMode.Prepend)
             .AddHocon("akka.coordinated-shutdown.run-by-actor-system-terminate = off", HoconAddMode.Prepend)

@@ -153,13 +153,14 @@ public sealed class RaftReplayTests(RecordedBilling recorded) : IClassFixture<Re
         using var folder = new TemporaryFolder();
         var ofRegion = folder.File("accounts.backup", "PK and the rest of a ZIP file");
         var one = new Billing();
+        var ofOther = new RaftServerOptions { ClusterId = "other" };
 
         Assert.Contains("the state of Billing", await RefusalAsync(() => RaftReplay.OpenAsync(Backups, () => new KeyValueStore())));
         Assert.Contains("is a data directory", await RefusalAsync(() => OpenAsync(recorded.Copy)));
         Assert.Contains("does not exist", await RefusalAsync(() => OpenAsync(Path.Combine(folder.Path, "nowhere"))));
         Assert.Contains("A region has no single log", await RefusalAsync(() => OpenAsync(ofRegion)));
         Assert.Contains("A region has no single log", await RefusalAsync(() => OpenAsync(folder.Path)));
-        Assert.Contains("and not 'other'", await RefusalAsync(() => RaftReplay.OpenAsync(Backups, () => new Billing(), new() { ClusterId = "other" })));
+        Assert.Contains("and not 'other'", await RefusalAsync(() => RaftReplay.OpenAsync(Backups, () => new Billing(), ofOther)));
         await Assert.ThrowsAsync<ArgumentException>(() => RaftReplay.OpenAsync(Backups, () => one));
     }
 

@@ -6,8 +6,6 @@ namespace AkkaRaft.Tests.Replay;
 /// <summary>A host starts from an archive. Ann's debt there is 10, then 510 by mistake, and then 511.</summary>
 public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixture<RecordedBilling>, IDisposable
 {
-    private const string Nightly = "nightly-archive";
-
     private readonly BillingHost _hosts = new();
 
     private long Mistake => recorded.Charges[2].Index.Value;
@@ -20,7 +18,8 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     {
         await using (var host = await _hosts.StartAsync("data", raft => Restore(raft, $"{Mistake - 1}")))
         {
-            await Eventually.IsTrueAsync("a backup", () => Directory.Exists(_hosts.Backups) && Directory.GetFiles(_hosts.Backups, "*.backup") is [_]);
+            await Eventually.IsTrueAsync(
+                "a backup", () => Directory.Exists(_hosts.Backups) && Directory.GetFiles(_hosts.Backups, "*.backup") is [_]);
             Assert.Equal(12, await host.Client.ProposeAsync(new Charge("ann", 2)));
             Assert.Empty((await host.StatusAsync()).Problems);
             Assert.Contains(host.Printed, line => line.Contains($"up to entry {Mistake - 1} ("));
@@ -32,7 +31,7 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     }
 
     [Theory]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_time_is_restored_in_memory_and_on_disk(bool isOnDisk)
@@ -46,7 +45,7 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     }
 
     [Fact]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     public async Task A_directory_stands_for_its_last_entry_and_another_id_is_held()
     {
         await using var host = await _hosts.StartAsync("data", raft =>
@@ -60,7 +59,7 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     }
 
     [Fact]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     public async Task A_point_between_a_failed_command_and_its_decision_leaves_that_command_out()
     {
         await using var replay = await RaftReplay.OpenAsync(recorded.Host.Backups, () => new Billing());
@@ -72,7 +71,7 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     }
 
     [Theory]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     [InlineData("1000000", "not to 1000000")]
     [InlineData("2001-01-01T00:00Z", "does not reach back")]
     [InlineData("2101-01-01T00:00Z", "does not reach 2101")]
@@ -87,7 +86,7 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     }
 
     [Fact]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     public async Task A_build_with_other_rules_does_not_restore_results_that_no_client_has_got()
     {
         var refusal = await RefusalAsync(raft => Restore(raft, upTo: null), () => new Billing(feeAbove100: 1));
@@ -96,12 +95,12 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
     }
 
     [Fact]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     public async Task A_point_without_a_backup_is_refused() =>
         Assert.Contains("it needs RestoreFrom", await RefusalAsync(raft => raft.RestoreUpTo = "5"));
 
     [Fact]
-    [Trait("Lane", Nightly)]
+    [Trait("Lane", "nightly-archive")]
     public async Task A_directory_with_the_history_of_an_empty_cluster_too_is_refused_and_the_advised_folder_works()
     {
         Folders.Copy(recorded.Host.Backups, _hosts.Backups);

@@ -22,7 +22,7 @@ internal static class RecoveryCommands
         var file = new Argument<string>("BACKUP") { Description = "A backup, or a directory of backups with their archive." }.ForPath();
         var upTo = new Option<string?>("--up-to")
         {
-            Description = "Replay the archive up to this index, or to a time such as 2030-01-31T14:05:00Z (default for a directory: its end).",
+            Description = "Replay the archive up to this index, or a time such as 2030-01-31T14:05Z (default for a directory: its end).",
             HelpName = "POINT",
         };
         var hold = HoldOption();

@@ -5,7 +5,7 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Server;
 
-/// <summary>Consecutive committed entries that wait for the archive. They are kept as bytes, which cost the garbage collector little.</summary>
+/// <summary>Consecutive committed entries that wait for the archive. As bytes, they cost the garbage collector little.</summary>
 internal sealed class UnarchivedEntries
 {
     /// <summary>Enough for the few files that a working archive is behind.</summary>
