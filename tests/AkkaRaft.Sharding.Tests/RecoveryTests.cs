@@ -178,9 +178,17 @@ public sealed class RecoveryTests
         cluster.Configure = (region, node) => region.RestoreFrom = node == 5 ? backup : null;
         Assert.Contains("set RaftRegionOptions.AllowPartialRestore", await cluster.RefusalAsync(5));
         cluster.Configure += (region, _) => region.AllowPartialRestore = true;
+        cluster.Configure += (region, _) => region.HoldAfterRestore = true;
         await cluster.StartAsync(5, 6, 7);
         var expected = cluster.EntityPerGroup(5).Select(entity => stricken.Contains(cluster[5].GroupOf(entity)) ? kept + 1 : 6m);
         Assert.Equal(expected, await cluster.DepositEverywhereAsync(5));
+
+        // A group that begins empty is part of the copy too.
+        foreach (var group in (await cluster[5].StatusAsync()).EntityGroups)
+        {
+            var status = await cluster[5].ClientOf(group.Number).StatusAsync(group.Leader!);
+            Assert.Contains(status.Problems, problem => problem.Kind == ProblemKind.Held);
+        }
 
         Task AwaitAppliedAsync(int node) => Task.WhenAll(
             cluster.EntityPerGroup().Select(entity => cluster[node].QueryAsync(entity, new Balance(), Consistency.LinearizableLocal)));
