@@ -27,7 +27,7 @@ public sealed class EventsCompactedException : RaftException
     {
         var message = position < oldest
             ? $"The events after position {position} are no longer kept; the oldest position is {oldest}. {Remedy}"
-                + " To keep more events, raise akka-raft.event-retention."
+                + " To keep more events, raise akka-raft.event-retention or akka-raft.max-event-age."
             : $"No event has the position {position}; the last one is {last}. The cluster may have been restored from a backup. {Remedy}";
         return new EventsCompactedException(message, position, oldest);
     }

@@ -16,4 +16,10 @@ public sealed record Published<TEvent>(TEvent Event, long Position, string Id, L
 {
     /// <summary>The id of the entity that published the event; null unless the state machine runs in a region.</summary>
     public string? Entity { get; init; }
+
+    /// <summary>
+    /// For a handler, the number of this attempt at the event, starting at 1. Only the leader counts, in memory, so the number starts at 1
+    /// again after each election. It is always 1 for a subscriber.
+    /// </summary>
+    public int Attempt { get; init; } = 1;
 }

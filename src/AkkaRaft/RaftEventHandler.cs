@@ -14,7 +14,8 @@ public interface IRaftEventHandler<TEvent>
 {
     /// <summary>
     /// Handles one event, on the leader. Events arrive in order and at least once, so use <see cref="Published{TEvent}.Id"/> to recognize a
-    /// repeat. After an exception, the same event is tried again until it succeeds or an operator skips it.
+    /// repeat. After an exception, the same event is tried again until it succeeds or an operator skips it. To give up on an event,
+    /// check <see cref="Published{TEvent}.Attempt"/> and return.
     /// </summary>
     /// <param name="published">The event.</param>
     /// <param name="cancellationToken">Canceled when this server stops being the leader.</param>
@@ -24,9 +25,9 @@ public interface IRaftEventHandler<TEvent>
 /// <summary>A named event handler for <see cref="RaftSettings.EventHandlers"/>. See <see cref="IRaftEventHandler{TEvent}"/>.</summary>
 public sealed class RaftEventHandler
 {
-    private readonly Func<PayloadCodec, EventOrigins, Func<StoredEvent, CancellationToken, Task>> _bind;
+    private readonly Func<PayloadCodec, EventOrigins, HandleEvent> _bind;
 
-    private RaftEventHandler(string name, Func<PayloadCodec, EventOrigins, Func<StoredEvent, CancellationToken, Task>> bind)
+    private RaftEventHandler(string name, Func<PayloadCodec, EventOrigins, HandleEvent> bind)
     {
         Name = name;
         _bind = bind;
@@ -46,8 +47,9 @@ public sealed class RaftEventHandler
         return new RaftEventHandler(name, (codec, origins) =>
         {
             var reader = new EventReader<TEvent>(codec);
-            return (stored, cancellation) =>
-                reader.Read(stored) is { } published ? HandleAsync(published, origins.Of(stored.Index), cancellation) : Task.CompletedTask;
+            return (stored, attempt, cancellation) => reader.Read(stored) is { } published
+                ? HandleAsync(published with { Attempt = attempt }, origins.Of(stored.Index), cancellation)
+                : Task.CompletedTask;
         });
 
         async Task HandleAsync(Published<TEvent> published, ActivityContext origin, CancellationToken cancellation)
@@ -78,17 +80,20 @@ public sealed class RaftEventHandler
     internal RaftEventHandler PausedBy(Func<CancellationToken, Task> waitAsync) => new(Name, (codec, origins) =>
     {
         var handle = _bind(codec, origins);
-        return async (stored, cancellation) =>
+        return async (stored, attempt, cancellation) =>
         {
             await waitAsync(cancellation).ConfigureAwait(false);
-            await handle(stored, cancellation).ConfigureAwait(false);
+            await handle(stored, attempt, cancellation).ConfigureAwait(false);
             await waitAsync(cancellation).ConfigureAwait(false);
         };
     });
 
     /// <exception cref="System.Runtime.Serialization.SerializationException">The handler's type cannot be an event.</exception>
-    internal Func<StoredEvent, CancellationToken, Task> Bind(PayloadCodec codec, EventOrigins origins) => _bind(codec, origins);
+    internal HandleEvent Bind(PayloadCodec codec, EventOrigins origins) => _bind(codec, origins);
 }
+
+/// <summary>Passes a stored event to the user's handler, with the number of the attempt.</summary>
+internal delegate Task HandleEvent(StoredEvent stored, int attempt, CancellationToken cancellation);
 
 /// <summary>An event handler, as one server sees it.</summary>
 /// <param name="Name">Its name.</param>

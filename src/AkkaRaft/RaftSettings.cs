@@ -85,6 +85,9 @@ public sealed record RaftSettings
     /// <summary>How many bytes of events this server keeps for subscribers that lag or reconnect.</summary>
     internal long EventRetentionBytes { get; init; } = 16L << 20;
 
+    /// <summary>The age at which an event is discarded, unless a handler still needs it.</summary>
+    internal TimeSpan MaxEventAge { get; init; } = TimeSpan.FromDays(7);
+
     /// <summary>The size of an event handler's backlog, in bytes, at which the leader rejects commands.</summary>
     internal long MaxEventBacklogBytes { get; init; } = 64L << 20;
 
@@ -205,6 +208,7 @@ public sealed record RaftSettings
             AutoActivateVersion = reader.Switch("akka-raft.auto-activate-version"),
             OnException = Enum.Parse<OnException>(reader.Choice("akka-raft.on-exception").Replace("-", ""), ignoreCase: true),
             EventRetentionBytes = reader.Size("akka-raft.event-retention"),
+            MaxEventAge = reader.Time("akka-raft.max-event-age", maxDays: 36500),
             MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),
             MaxEventDelay = reader.Time("akka-raft.max-event-delay"),
             Repairs = reader.Switch("akka-raft.repair"),

@@ -5,8 +5,8 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions and advances
-/// the state machine's clock. It appends each of them when it is due, and at no other time.
+/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions and events,
+/// and advances the state machine's clock. It appends each of them when it is due, and at no other time.
 /// </summary>
 /// <remarks>
 /// A second <see cref="FireTimer"/> or registration changes nothing. A second <see cref="TimeEntry"/> would, so each one covers its own
@@ -15,6 +15,7 @@ namespace AkkaRaft.Core.Decisions;
 internal sealed class DueEntries(ServerState state, IOwnEntries log)
 {
     private readonly SessionClock _sessions = new(state.Now);
+    private readonly EventExpiry _events = new(state, log);
     private int _registeredHandlers;
 
     // Until these entries are applied, the state does not show their effect, and would ask for the same entries again.
@@ -58,6 +59,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             RegisterHandlers();
             FireTimers();
             ExpireSessions();
+            _events.AppendDue();
         }
     }
 

@@ -58,4 +58,7 @@ internal sealed record StateMachineProfile
 
     /// <summary>The size of an event handler's backlog, in bytes, at which a leader holds back timers.</summary>
     public long MaxEventBacklogBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The age at which a leader discards an event that no handler needs.</summary>
+    public TimeSpan MaxEventAge { get; init; } = TimeSpan.MaxValue;
 }

@@ -184,6 +184,15 @@ internal enum HandlerAction
     Remove,
 }
 
+/// <summary>Discards old events. An event that a handler still needs stays, whatever its age.</summary>
+/// <param name="PublishedUpTo">The latest time of an event that may go, in UTC.</param>
+/// <param name="UpTo">The highest position of an event that may go.</param>
+internal sealed record ExpireEvents(DateTime PublishedUpTo, long UpTo) : EntryPayload
+{
+    /// <inheritdoc />
+    public override int SizeBytes => 2 * sizeof(long);
+}
+
 /// <summary>Holds or releases all event handlers and timers. A restore or a recovery holds them, and an operator releases them.</summary>
 /// <param name="IsHeld">Whether they are held from here on.</param>
 internal sealed record HoldChange(bool IsHeld) : EntryPayload

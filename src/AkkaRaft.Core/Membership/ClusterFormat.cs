@@ -35,6 +35,9 @@ internal static class ClusterFormat
     /// <summary>From this format on, a restored cluster can hold its event handlers and timers.</summary>
     public const int Holds = 5;
 
+    /// <summary>From this format on, handled events expire by age.</summary>
+    public const int EventExpiry = 5;
+
     /// <summary>The latest format that this build reads.</summary>
     public const int Latest = 5;
 

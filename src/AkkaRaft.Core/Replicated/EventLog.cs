@@ -54,7 +54,14 @@ internal sealed class EventLog
     /// <summary>The handlers, sorted by name.</summary>
     public IReadOnlyList<HandlerProgress> Handlers => _handlers.Count == 0 ? [] : [.. _handlers.Select(ProgressOf)];
 
+    /// <summary>When the oldest event was published, in UTC; null if there is none, or if a handler still needs it.</summary>
+    public DateTime? OldestHandledAt => Oldest is { } oldest && oldest.Position <= HandledUpTo ? oldest.Time : null;
+
     private long TotalBytes => BytesBefore(_slots.Count);
+
+    private StoredEvent? Oldest => _slots.Count > _first ? _slots[_first].Event : null;
+
+    private long HandledUpTo => _handlers.Count > 0 ? _handlers.Values.Min() : long.MaxValue;
 
     /// <summary>Returns the bytes with which an event counts toward the retention and toward a backlog.</summary>
     public static long SizeOf(StoredEvent stored)
@@ -141,6 +148,16 @@ internal sealed class EventLog
         return null;
     }
 
+    /// <summary>Discards the events that have expired, unless a handler needs them.</summary>
+    public void Expire(ExpireEvents expiry)
+    {
+        var upTo = Math.Min(expiry.UpTo, HandledUpTo);
+        while (Oldest is { } oldest && oldest.Position <= upTo && oldest.Time <= expiry.PublishedUpTo)
+        {
+            DiscardOldest();
+        }
+    }
+
     /// <summary>Returns an immutable copy.</summary>
     public EventsCapture Capture() =>
         new(_next, DiscardedUpTo, _hash, [.. _slots.Skip(_first).Select(slot => slot.Event!)], [.. _handlers]);
@@ -190,15 +207,19 @@ internal sealed class EventLog
             return;
         }
 
-        var handled = _handlers.Count > 0 ? _handlers.Values.Min() : long.MaxValue;
-        while (TotalBytes - _discardedBytes > _retentionBytes && _slots[_first].Event!.Position <= handled)
+        var handled = HandledUpTo;
+        while (TotalBytes - _discardedBytes > _retentionBytes && Oldest!.Position <= handled)
         {
-            DiscardedUpTo = _slots[_first].Event!.Position;
-            _discardedBytes = _slots[_first].BytesUpTo;
-            _slots[_first] = default;
-            _first++;
+            DiscardOldest();
         }
+    }
 
+    private void DiscardOldest()
+    {
+        DiscardedUpTo = Oldest!.Position;
+        _discardedBytes = _slots[_first].BytesUpTo;
+        _slots[_first] = default;
+        _first++;
         if (2 * _first > _slots.Count)
         {
             _slots.RemoveRange(0, _first);

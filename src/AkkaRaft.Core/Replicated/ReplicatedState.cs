@@ -100,6 +100,7 @@ internal sealed class ReplicatedState<TAnswer>
         LastFailedTimer = _lastFailedTimer,
         FailingTimers = Context.Timers.Failing,
         LastEvent = Context.Events.Last,
+        OldestHandledEventAt = Context.Events.OldestHandledAt,
         Handlers = Context.Events.Handlers,
         IsHeld = Context.IsHeld,
     };
@@ -226,6 +227,9 @@ internal sealed class ReplicatedState<TAnswer>
                 break;
             case HandlerChange change:
                 return new Outcome<TAnswer>(null) { Refusal = Context.Events.Apply(change) };
+            case ExpireEvents expiry:
+                Context.Events.Expire(expiry);
+                break;
             case HoldChange change:
                 Context.IsHeld = change.IsHeld;
                 break;

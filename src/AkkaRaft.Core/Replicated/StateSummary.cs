@@ -67,6 +67,9 @@ internal sealed record StateSummary
     /// <summary>The position of the last event, or 0.</summary>
     public long LastEvent { get; init; }
 
+    /// <inheritdoc cref="EventLog.OldestHandledAt" />
+    public DateTime? OldestHandledEventAt { get; init; }
+
     /// <summary>The registered event handlers, sorted by name.</summary>
     public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
 

@@ -381,6 +381,7 @@ internal sealed class ServerStart(
         TimeEntryInterval = settings.TimeEntryInterval,
         EventHandlers = [.. settings.EventHandlers.Select(handler => handler.Name)],
         MaxEventBacklogBytes = settings.MaxEventBacklogBytes,
+        MaxEventAge = settings.MaxEventAge,
     };
 
     private void SetTimerIfNeeded()

@@ -31,6 +31,7 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             CloseSession => Own("close-session", []),
             TimeEntry time => Own(TimeKind, new() { ["elapsedSeconds"] = time.Elapsed.TotalSeconds }),
             FireTimer => Own(TimerKind, []),
+            ExpireEvents(var time, var position) => Own("expire-events", new() { ["publishedUpTo"] = $"{time:O}", ["upTo"] = position }),
             HoldChange change => Own(change.IsHeld ? "hold" : "release", []),
             HandlerChange(var name, var action, var position) =>
                 Own("event-handler", new() { ["name"] = name, ["action"] = $"{action}", ["position"] = position }),

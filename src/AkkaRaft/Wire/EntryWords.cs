@@ -55,6 +55,7 @@ internal static class EntryWords
         TimeEntry time => $"the state machine's clock, which expires leases and the like, advances by {Duration(time.Elapsed)}",
         FireTimer => "the earliest timer fires, if it is due",
         HandlerChange change => Of(change),
+        ExpireEvents expiry => $"the handled events from {expiry.PublishedUpTo:u} or earlier are discarded",
         HoldChange { IsHeld: true } => "the event handlers and timers of this restored cluster wait for an operator",
         HoldChange => "an operator releases the event handlers and timers",
         SkipEntry { Error: { } error } skip => $"all servers skip entry {skip.Skipped}, because its command failed: {error}",

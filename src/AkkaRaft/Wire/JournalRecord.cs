@@ -97,6 +97,7 @@ internal static class JournalRecord
         ConfigurationChange change => ClusterFormat.NeededFor(change.Configuration),
         DigestEntry or Resync => ClusterFormat.Digests,
         HoldChange => ClusterFormat.Holds,
+        ExpireEvents => ClusterFormat.EventExpiry,
         _ => ClusterFormat.Base,
     };
 

@@ -327,6 +327,7 @@ internal static partial class ProtoReader
         { PartTime: { Part: (int)TimedPart.Sessions or (int)TimedPart.StateMachine } time } when time.Idle <= time.Elapsed =>
             new TimeEntry((TimedPart)time.Part, Time(time.Elapsed)) { Idle = Time(time.Idle) },
         { HasFireTimer: true } => FireTimer.Instance,
+        { ExpireEvents: { } expiry } => new ExpireEvents(Utc(expiry.PublishedUpTo), Number(expiry.UpTo)),
         { HasHold: true } => new HoldChange(entry.Hold),
         { HandlerChange: { } change } when Enum.IsDefined((HandlerAction)change.Action) =>
             new HandlerChange(change.Handler, (HandlerAction)change.Action, Number(change.Position)),

@@ -276,6 +276,7 @@ internal static partial class ProtoWriter
         CloseSession close => new() { CloseSession = close.SessionId.Value },
         TimeEntry time => new() { PartTime = new() { Part = (int)time.Part, Elapsed = time.Elapsed.Ticks, Idle = time.Idle.Ticks } },
         FireTimer => new() { FireTimer = true },
+        ExpireEvents(var time, var position) => new() { ExpireEvents = new() { PublishedUpTo = time.Ticks, UpTo = position } },
         HoldChange change => new() { Hold = change.IsHeld },
         HandlerChange(var name, var action, var position) =>
             new() { HandlerChange = new() { Handler = name, Action = (int)action, Position = position } },

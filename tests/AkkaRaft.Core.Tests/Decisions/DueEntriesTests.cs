@@ -1,5 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Tests.Harness;
@@ -135,9 +136,40 @@ public class DueEntriesTests
         Assert.Equal(FireTimer.Instance, Assert.Single(Entries(running.Step(due))).Payload);
     }
 
-    private static Scene Leader(StateMachineProfile profile)
+    [Theory]
+    [InlineData(ClusterFormat.EventExpiry, 7, 0, true)]
+    [InlineData(ClusterFormat.EventExpiry, 6, 0, false)]
+    [InlineData(ClusterFormat.EventExpiry, 6, 365, false)]
+    [InlineData(ClusterFormat.EventExpiry, 8, -365, true)]
+    [InlineData(ClusterFormat.Base, 7, 0, false)]
+    public void Events_expire_by_the_majoritys_clock_once_all_members_read_the_entry(int format, int daysOld, int daysAhead, bool expires)
     {
-        var scene = new Scene(Disk(Members(3), term: 1), WithoutNotices with { PreVote = false }, stateMachine: profile);
+        var scene = Leader(new StateMachineProfile { UsesTime = true, MaxEventAge = TimeSpan.FromDays(7) }, format);
+        var state = new StateSummary { OldestHandledEventAt = Noon.AddDays(-daysOld), LastEvent = 9 };
+        List<RaftEffect> effects = [];
+
+        for (var tenth = 0; tenth < 620; tenth++)
+        {
+            var clock = Noon.AddSeconds(tenth / 10.0);
+            RaftInput[] inputs =
+            [
+                new TimerElapsed(scene.Now, RaftTimer.Heartbeat), Reply(S2, clock, tenth + 2), Reply(S3, clock, tenth + 2),
+                new Applied(scene.Now, I(1)) { State = state },
+            ];
+            effects.AddRange(inputs.SelectMany(input => scene.Core.Step(input, clock.AddDays(daysAhead))));
+            scene.Pass(100);
+        }
+
+        Assert.Equal(expires ? [9] : [], Entries(effects).Select(entry => ((ExpireEvents)entry.Payload).UpTo));
+
+        MessageReceived Reply(ServerId member, DateTime clock, long round) =>
+            new(scene.Now, new AppendEntriesReply(member, S1, T(2), round, true, I(1), I(0), I(0), T(0)) { Clock = clock });
+    }
+
+    private static Scene Leader(StateMachineProfile profile, int format = ClusterFormat.Base)
+    {
+        var members = Members(3) with { Format = format };
+        var scene = new Scene(Disk(members, term: 1), WithoutNotices with { PreVote = false }, stateMachine: profile);
         scene.ElectionTimeout();
         scene.DiskCatchesUp();
         scene.Receive(new RequestVoteReply(S2, S1, T(2), Granted: true));

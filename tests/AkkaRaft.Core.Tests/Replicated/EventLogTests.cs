@@ -106,6 +106,31 @@ public class EventLogTests
         Assert.Equal(3, restored.DiscardedUpTo);
     }
 
+    [Theory]
+    [InlineData(0, 4, 4, 0)]
+    [InlineData(2, 4, 4, 2)]
+    [InlineData(4, 3, 4, 3)]
+    [InlineData(4, 4, 1, 1)]
+    [InlineData(4, 4, 4, 4)]
+    public void An_event_expires_only_within_both_limits_and_once_it_is_handled(int day, long upTo, long handled, long discarded)
+    {
+        var log = new EventLog(long.MaxValue);
+        log.Apply(new HandlerChange("mail", HandlerAction.Register));
+        for (var each = 1; each <= 4; each++)
+        {
+            log.Publish(Put("e"), I(1), DateTime.UnixEpoch.AddDays(each), history: 1);
+        }
+
+        log.Apply(new HandlerChange("mail", HandlerAction.Advance, handled));
+        var digest = log.Digest;
+
+        log.Expire(new ExpireEvents(DateTime.UnixEpoch.AddDays(day), upTo));
+
+        Assert.Equal((discarded, 4, digest), (log.DiscardedUpTo, log.Last, log.Digest));
+        Assert.Equal(4 - discarded, log.After(discarded, long.MaxValue)!.Count);
+        Assert.Equal(discarded == handled ? null : DateTime.UnixEpoch.AddDays(discarded + 1), log.OldestHandledAt);
+    }
+
     private static void Publish(EventLog log, int count)
     {
         for (var i = 0; i < count; i++)

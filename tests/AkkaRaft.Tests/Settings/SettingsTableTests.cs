@@ -48,6 +48,7 @@ public sealed class SettingsTableTests
         new("auto-activate-version", "on", "off", Switches),
         new("on-exception", "fail-command", "halt", ["\"\"", "ignore", "on"]),
         new("event-retention", "1KiB", "1TiB", Sizes),
+        new("max-event-age", "1ms", "36500d", ["0ms", "36501d", "soon"]),
         new("max-event-backlog", "1KiB", "1TiB", Sizes),
         new("max-event-delay", "1ms", "1d", Times),
         new("election-timeout-min", "2ms", "1d", Times) { With = "heartbeat-interval = 1ms", WithLargest = LongTimes },

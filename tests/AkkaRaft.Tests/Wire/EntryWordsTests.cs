@@ -27,7 +27,7 @@ public sealed class EntryWordsTests : IDisposable
             NoOp.Instance, new ConfigurationChange(ClusterConfiguration.Of(new ServerId("a"))), new OpenSession(default),
             new CloseSession(default), FireTimer.Instance, new SkipEntry(default), new CommandsLost(default, default),
             new ActivateVersion(2), CompareStates.Instance, new DigestEntry(default, 1, "ab"), Resync.Instance,
-            HoldChange.Hold, HoldChange.Release,
+            HoldChange.Hold, HoldChange.Release, new ExpireEvents(default, 1),
             .. Enum.GetValues<TimedPart>().Select(part => new TimeEntry(part, default)),
             .. Enum.GetValues<HandlerAction>().Select(action => new HandlerChange("mail", action)),
         ];

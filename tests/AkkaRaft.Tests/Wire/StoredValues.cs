@@ -98,6 +98,9 @@ internal static class StoredValues
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance, Resync.Instance),
         Gen.Elements<EntryPayload>(HoldChange.Hold, HoldChange.Release),
+        from time in Utc
+        from position in Counts
+        select (EntryPayload)new ExpireEvents(time, position),
         Counts.Select(EntryPayload (buildId) => new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2, Defaults = $"{buildId}" }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         from times in Times.ArrayOf(2)

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.StateMachines;
@@ -13,12 +12,11 @@ namespace AkkaRaft.Server;
 internal sealed class EventHandlerManager : ReceiveActor
 {
     private readonly string _contact;
-    private readonly IReadOnlyDictionary<string, Func<StoredEvent, CancellationToken, Task>> _handlers;
+    private readonly IReadOnlyDictionary<string, HandleEvent> _handlers;
     private readonly RaftClient _client;
     private CancellationTokenSource? _term;
 
-    public EventHandlerManager(
-        ServerSetup setup, MemberTokens tokens, IReadOnlyDictionary<string, Func<StoredEvent, CancellationToken, Task>> handlers)
+    public EventHandlerManager(ServerSetup setup, MemberTokens tokens, IReadOnlyDictionary<string, HandleEvent> handlers)
     {
         _handlers = handlers;
         (_client, _contact) = setup.CreateClient(Context.System, Context.Parent);
@@ -38,10 +36,9 @@ internal sealed class EventHandlerManager : ReceiveActor
 
     /// <exception cref="RaftConfigurationException">Two handlers have one name, or the state machine cannot publish events.</exception>
     /// <exception cref="System.Runtime.Serialization.SerializationException">A handler's type cannot be an event.</exception>
-    public static Dictionary<string, Func<StoredEvent, CancellationToken, Task>> Bind(
-        RaftSettings settings, StateMachineFactory stateMachines)
+    public static Dictionary<string, HandleEvent> Bind(RaftSettings settings, StateMachineFactory stateMachines)
     {
-        Dictionary<string, Func<StoredEvent, CancellationToken, Task>> handlers = [];
+        Dictionary<string, HandleEvent> handlers = [];
         foreach (var handler in settings.EventHandlers)
         {
             if (!stateMachines.UsesContext)

@@ -12,8 +12,7 @@ namespace AkkaRaft.Server;
 /// Runs one event handler for one term of leadership, on the thread pool. It reads events from its own server as a client would, and
 /// commits its position in the background.
 /// </summary>
-internal sealed class EventHandlerRunner(
-    string name, Func<StoredEvent, CancellationToken, Task> handle, RaftClient client, string contact, IActorRef supervisor)
+internal sealed class EventHandlerRunner(string name, HandleEvent handle, RaftClient client, string contact, IActorRef supervisor)
 {
     /// <summary>The time between commits of the position. After a failover, the events of about this long are handled again.</summary>
     private static readonly TimeSpan CommitInterval = TimeSpan.FromMilliseconds(100);
@@ -26,6 +25,9 @@ internal sealed class EventHandlerRunner(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest, AllowSynchronousContinuations = true });
 
     private long _position;
+
+    /// <summary>The event of the last attempt, and the number of that attempt.</summary>
+    private (long Position, int Number) _attempt;
 
     /// <summary>Handles events and commits the position until the token is canceled.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(HandleAsync(stop), CommitAsync(stop));
@@ -56,9 +58,10 @@ internal sealed class EventHandlerRunner(
         foreach (var stored in await ReadAsync(stop).ConfigureAwait(false))
         {
             stop.ThrowIfCancellationRequested();
+            _attempt = (stored.Position, stored.Position == _attempt.Position ? _attempt.Number + 1 : 1);
             try
             {
-                await handle(stored, stop).ConfigureAwait(false);
+                await handle(stored, _attempt.Number, stop).ConfigureAwait(false);
             }
             catch (Exception cause) when (!stop.IsCancellationRequested)
             {

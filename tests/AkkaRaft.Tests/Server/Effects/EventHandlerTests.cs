@@ -66,6 +66,21 @@ public sealed class EventHandlerTests : AgendaKit
     }
 
     [Fact]
+    public async Task Attempts_are_counted_for_each_event_and_a_new_leader_counts_from_one()
+    {
+        _mailer.Refuses = "a";
+        await Announce("a", "b");
+        await Await(() => _mailer.Attempts.Count == 3, "three attempts");
+
+        await Crash(await AwaitLeader());
+        await Await(() => _mailer.Attempts.Count == 4, "the next leader's attempt");
+        _mailer.Refuses = null;
+        await AwaitHandler(status => status.Position == 2);
+
+        Assert.Equal([("a", 1), ("a", 2), ("a", 3), ("a", 1), ("a", 2), ("b", 1)], _mailer.Attempts);
+    }
+
+    [Fact]
     public async Task A_full_backlog_rejects_commands_and_drops_nothing()
     {
         var accepted = await FillBacklog();
@@ -153,6 +168,8 @@ public sealed class EventHandlerTests : AgendaKit
 
         public ConcurrentQueue<string> Ids { get; } = [];
 
+        public ConcurrentQueue<(string Text, int Attempt)> Attempts { get; } = [];
+
         public string? Refuses
         {
             get => _refuses;
@@ -164,6 +181,7 @@ public sealed class EventHandlerTests : AgendaKit
         public Task HandleAsync(Published<Announced> published, CancellationToken cancellationToken)
         {
             Ids.Enqueue(published.Id);
+            Attempts.Enqueue((published.Event.Text, published.Attempt));
             if (published.Event.Text == Refuses)
             {
                 throw new IOException("The mail server is down.");
