@@ -24,7 +24,7 @@ public sealed class AccessTableTests
         Type[] ofServers =
         [
             typeof(NoOp), typeof(ConfigurationChange), typeof(TimeEntry), typeof(FireTimer), typeof(SkippedPayload),
-            typeof(CommandsLost), typeof(DigestEntry), typeof(Command), typeof(SessionCommand),
+            typeof(CommandsLost), typeof(DigestEntry), typeof(ExpireEvents), typeof(Command), typeof(SessionCommand),
         ];
         var requests = AccessTable.Requests.Select(row => row.Request).ToList();
         var entries = requests.OfType<ProposeRequest>().Select(request => request.Entry.GetType());
