@@ -5,8 +5,7 @@ internal static class Audit
 {
     public static async Task PrintAsync(string backups, string account)
     {
-        // The savings are another cluster, with the same class and the same directory.
-        await using var replay = await RaftReplay.OpenAsync(backups, () => new Bank(), new RaftServerOptions { ClusterId = "bank" });
+        await using var replay = await RaftReplay.OpenAsync(backups, () => new Bank());
         var before = replay.Query(new Balance(account));
         foreach (var step in replay.Steps())
         {

@@ -40,6 +40,7 @@ host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new B
 {
     // A second state machine, with its own log and leader. It has the members of the first.
     raft.UseSqlite($"data/savings/node{Option("node", 1)}");
+    raft.BackupDirectory = "backups/savings";
     host.Configuration.Bind("savings", raft);
 }));
 host.Services.AddRaftClient().AddHostedService<Customer>();

@@ -191,7 +191,12 @@ public sealed class Raft
             .ConfigureAwait(false);
         if (replayed.End is { } end)
         {
-            BoundedLog.For(system).Info("{Server} has replayed {Backup} up to {End}.", settings.ServerId.Value, file, end);
+            BoundedLog.For(system).Info("Replayed the cluster '{Cluster}' from {Backup}, up to {End}.", replayed.ClusterId, file, end);
+        }
+
+        if (replayed.Caveat is { } caveat)
+        {
+            BoundedLog.For(system).Warning("{Caveat}", caveat);
         }
 
         return isRestored;

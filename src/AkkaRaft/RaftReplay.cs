@@ -129,7 +129,7 @@ public sealed partial class RaftReplay : IAsyncDisposable
     public LogIndex Verify()
     {
         var first = Index;
-        _cursor.ApplyRest();
+        _cursor.ApplyUpTo(_cursor.Past.Log.Last);
         return _cursor.State.Verified > first ? _cursor.State.Verified : throw new ReplayFailedException(
             $"Nothing was verified: {_cursor.Past.Path} has no digest after entry {first}. It needs an archive. While commands arrive, a"
             + " leader records a digest about every 30 seconds, and when it stops.",
@@ -159,6 +159,7 @@ public sealed partial class RaftReplay : IAsyncDisposable
 
     /// <summary>Enumerates all rows of a table, in the order of their keys. Do not move the replay meanwhile.</summary>
     /// <param name="table">The state machine's declaration, or one with the same name and types.</param>
+    /// <exception cref="ArgumentException">It has no rows, and the state machine declares only tables with other names.</exception>
     /// <exception cref="SerializationException">A row does not match the table's types.</exception>
     public IEnumerable<KeyValuePair<TKey, TValue>> Rows<TKey, TValue>(Table<TKey, TValue> table)
         where TKey : notnull

@@ -19,4 +19,6 @@ public sealed class ReplayFailedException : RaftException
 
     /// <summary>The entry that is missing, that throws, or whose digest differs. It is 0 if the replay could not be opened.</summary>
     public LogIndex Index { get; }
+
+    internal bool IsOfDigest { get; init; }
 }

@@ -25,9 +25,14 @@ internal sealed class ArchiveReader
     public LogArchive Archive { get; }
 
     /// <summary>Opens an archive's folder, or the latest history in a directory of backups. Returns null for any other path.</summary>
-    public static ArchiveReader? At(string path)
+    public static ArchiveReader? At(string path, string? clusterId)
     {
         path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        if (File.Exists(path))
+        {
+            throw new NodeException($"{path} is a file. To read the archive of a backup, name its directory.", ExitCodes.WrongUse);
+        }
+
         if (!Directory.Exists(path) || DirectoryIdentity.ExistsIn(path))
         {
             return null;
@@ -39,6 +44,13 @@ internal sealed class ArchiveReader
         }
 
         var all = ArchiveFolder.AllIn(path).DistinctBy(folder => (folder.Cluster, folder.History)).OrderBy(each => each.History).ToList();
+        if (all.Count > 0 && clusterId is { Length: > 0 })
+        {
+            all = all.FindAll(folder => folder.Cluster == FileNames.Of(clusterId)) is [_, ..] ofCluster
+                ? ofCluster
+                : throw new NodeException($"{path} has no archive of '{clusterId}'. It has {PathsOf(all)}.", ExitCodes.Failure);
+        }
+
         if (all is not [.., var latest])
         {
             return FileNames.In(path, ".backup").Length == 0
@@ -89,5 +101,6 @@ internal sealed class ArchiveReader
         }
     }
 
-    private static string PathsOf(IEnumerable<ArchiveFolder> folders) => string.Join(", ", folders.Select(folder => folder.Path));
+    private static string PathsOf(IEnumerable<ArchiveFolder> folders) =>
+        string.Join(", ", folders.Select(folder => $"{folder.Path} (begun {new HistoryStart(folder.History).Time:u})"));
 }

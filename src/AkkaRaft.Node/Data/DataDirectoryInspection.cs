@@ -1,4 +1,5 @@
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
 using AkkaRaft.Sharding.Hosting;
@@ -47,6 +48,14 @@ internal static class DataDirectoryInspection
 
     public static DirectoryIdentity IdentityOf(string path)
     {
+        if (!DirectoryIdentity.ExistsIn(path) && (ArchiveFolder.At(path) is not null || FileNames.In(path, ".backup").Length > 0))
+        {
+            throw new NodeException(
+                $"{path} has backups or an archive, and is not a data directory. A backup is inspected by the name of its file. An archive"
+                + " is verified by whatever reads it.",
+                ExitCodes.WrongUse);
+        }
+
         try
         {
             return DirectoryIdentity.ReadOfServer(path);

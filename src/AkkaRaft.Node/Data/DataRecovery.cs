@@ -22,26 +22,26 @@ internal sealed class DataRecovery(NodeSettings node, bool hold, WorkProgress pr
         ? node.Server
         : node.Server with { SnapshotDirectory = Path.Combine(node.Config.GetString("akka-raft.data-directory"), "snapshots") };
 
-    public Task<string> RestoreAsync(InspectedSnapshot backup)
+    public async Task<Restored> RestoreAsync(InspectedSnapshot backup)
     {
         var seed = SeedFor(Intact(backup));
-        return WriteAsync((journal, _) => RestoreAsync(journal, seed, backup));
+        var path = await WriteAsync((journal, _) => RestoreAsync(journal, seed, backup));
+        return new Restored(path, backup, $"entry {backup.Header!.LastIncludedIndex}", Caveat: null);
     }
 
-    /// <summary>Replays the store up to a point, and restores it. Returns the data directory, that state and its last entry.</summary>
-    public async Task<(string Path, InspectedSnapshot State, string End)> RestoreAsync(string source, ReplayPoint? point)
+    /// <summary>Replays the store up to a point, and restores it.</summary>
+    public async Task<Restored> RestoreAsync(string source, ReplayPoint? point)
     {
-        InspectedSnapshot? state = null;
-        string? end = null;
+        Restored? restored = null;
         var path = await WriteAsync(async (journal, system) =>
         {
             Raft.Prepare(system);
             using var replayed = new ReplayedBackup(WithSnapshots, () => new KeyValueStore(), new PayloadCodec(system, allowJson: false));
-            state = Intact(SnapshotInspection.Of(Replay(replayed, source, point), progress));
-            end = replayed.End;
+            var state = Intact(SnapshotInspection.Of(Replay(replayed, source, point), progress));
+            restored = new Restored(Path: "", state, replayed.End!, replayed.Caveat);
             await RestoreAsync(journal, SeedFor(state), state);
         });
-        return (path, state!, end!);
+        return restored! with { Path = path };
     }
 
     public Task<string> RecoverAsync(InspectedDirectory survivor) =>
@@ -137,3 +137,6 @@ internal sealed class DataRecovery(NodeSettings node, bool hold, WorkProgress pr
         return seed.WriteSnapshot(reader, source.Path, isBackup: true, source.IsOfStore() ? new KeyValueStore() : null);
     }
 }
+
+/// <summary>A data directory, its state, that state's last entry in words, and a <see cref="ReplayedBackup.Caveat"/>.</summary>
+internal sealed record Restored(string Path, InspectedSnapshot State, string End, string? Caveat);

@@ -126,7 +126,7 @@ internal static class ArchivedPast
     {
         if (File.Exists(Path.Combine(directory, DirectoryIdentity.FileName)))
         {
-            return $"{directory} is a data directory, and not one of backups. To replay it, pass options that select its journal.";
+            return $"{directory} is a data directory, not one of backups. Only RaftReplay opens that, with options for its journal.";
         }
 
         return FileNames.In(directory, ".backup").Any(IsOfRegion)

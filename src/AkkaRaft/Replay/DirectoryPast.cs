@@ -27,11 +27,11 @@ internal sealed class DirectoryPast : IRecordedLog
         var committed = _entries.Select(entry => entry.LeaderApplied)
             .Append(isMarked ? LogIndex.Min(mark.Applied, mark.Committed.Index) : LogIndex.Zero)
             .Append(state.Snapshot?.LastIncludedIndex ?? LogIndex.Zero).Max();
-        First = _entries is [var first, ..] ? first.Index : LogIndex.Zero;
+        FirstKept = _entries is [var first, ..] ? first.Index : LogIndex.Zero;
         Last = LogIndex.Min(committed, state.LastIndex);
     }
 
-    public LogIndex First { get; }
+    public LogIndex FirstKept { get; }
 
     public LogIndex Last { get; }
 
@@ -57,7 +57,7 @@ internal sealed class DirectoryPast : IRecordedLog
                select new ReplayStart(file.Header!, file.Path),
         ];
         var log = new DirectoryPast(found);
-        if (state.Bootstrap is { } initial && (log.First == LogIndex.Zero.Next || starts.Count == 0))
+        if (state.Bootstrap is { } initial && (log.FirstKept == LogIndex.Zero.Next || starts.Count == 0))
         {
             starts.Insert(0, new ReplayStart(new SnapshotHeader(found.Identity.Cluster, LogIndex.Zero, Term.Zero, initial), File: null));
         }

@@ -15,7 +15,7 @@ internal sealed record RecordedPast(string Path, IReadOnlyList<ReplayStart> Star
 
     /// <summary>The oldest state that the entries continue. Backups can be older than the archive.</summary>
     public ReplayStart Beginning =>
-        Starts.FirstOrDefault(start => start.Index.Next >= Log.First && start.Index < Log.Last) ?? Starts[^1];
+        Starts.FirstOrDefault(start => start.Index.Next >= Log.FirstKept && start.Index < Log.Last) ?? Starts[^1];
 }
 
 /// <summary>A backup, a snapshot, or the empty state before entry 1, which has no file.</summary>

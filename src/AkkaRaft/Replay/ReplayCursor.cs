@@ -42,11 +42,11 @@ internal sealed class ReplayCursor(RecordedPast past, RaftSettings settings, Fun
 
     public void MoveTo(ReplayPoint point) => Guarded(() => point.Time is { } time ? MoveTo(time) : MoveTo(point.Index ?? past.Last));
 
-    /// <summary>Applies all remaining entries, without a jump to a later backup.</summary>
-    public void ApplyRest()
+    /// <summary>Applies the entries up to an index, without a jump to a later backup.</summary>
+    public void ApplyUpTo(LogIndex last)
     {
         var state = State;
-        Guarded(() => ApplyWhile(state, _ => true, LogIndex.Max(state.Index, past.Log.Last)));
+        Guarded(() => ApplyWhile(state, _ => true, last));
     }
 
     /// <summary>Applies one entry, and returns it. Returns null at the end.</summary>
@@ -91,7 +91,7 @@ internal sealed class ReplayCursor(RecordedPast past, RaftSettings settings, Fun
     {
         var start = past.Starts.LastOrDefault(start => start.Time <= time) ?? throw TooEarly(time, past.Starts[0].Time);
         var state = _state is { } current && current.Index >= start.Index && current.Time <= time ? current : Load(start);
-        ApplyWhile(state, entry => entry.Time <= time, LogIndex.Max(state.Index, past.Log.Last));
+        ApplyWhile(state, entry => entry.Time <= time, past.Log.Last);
         var next = Peek();
         if (state.Time == default)
         {
@@ -150,7 +150,7 @@ internal sealed class ReplayCursor(RecordedPast past, RaftSettings settings, Fun
         {
             _state = new ReplayedState(settings, new StateMachineFactory(create, codec), start);
         }
-        catch (Exception cause) when (start.File is not null)
+        catch (Exception cause) when (start.File is not null && cause is not FileNotFoundException)
         {
             // The user's Restore can throw anything.
             var advice = cause is InvalidDataException && past.Starts.Count > 1 ? " To begin at another state, move it aside." : "";
@@ -170,6 +170,13 @@ internal sealed class ReplayCursor(RecordedPast past, RaftSettings settings, Fun
             var result = move();
             _hasFailed = false;
             return result;
+        }
+        catch (FileNotFoundException gone)
+        {
+            throw new ReplayFailedException(
+                $"{gone.FileName} was deleted after the replay was opened. A running server deletes what has expired. Open the replay"
+                + " again, or use a copy of the directory.",
+                _state?.Index.Next ?? LogIndex.Zero, gone);
         }
         catch (Exception cause) when (cause is InvalidDataException or IOException or UnauthorizedAccessException or StorageEngineException
             or RaftConfigurationException or UnsupportedVersionException or InvariantViolationException)

@@ -1,6 +1,8 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 
@@ -19,6 +21,12 @@ internal sealed class ReplayedBackup(RaftSettings settings, Func<IStateMachine> 
     /// <summary>Which entry the file ends with, in words; null until it is written.</summary>
     public string? End { get; private set; }
 
+    /// <summary>The cluster that the file comes from; null until it is written.</summary>
+    public string? ClusterId { get; private set; }
+
+    /// <summary>What the operator should know about the file, as a sentence, or null.</summary>
+    public string? Caveat { get; private set; }
+
     /// <summary>Whether a restore needs a replay. A directory without a point means its last entry, and a backup means itself.</summary>
     public static bool IsNeeded(string path, ReplayPoint? point) => point is not null || Directory.Exists(path);
 
@@ -30,7 +38,8 @@ internal sealed class ReplayedBackup(RaftSettings settings, Func<IStateMachine> 
     /// <exception cref="ReplayFailedException">The replay cannot reach the point.</exception>
     public string Write(string path, ReplayPoint? point, Func<SnapshotHeader, string?> whyNot)
     {
-        var past = ArchivedPast.Find(Path.TrimEndingDirectorySeparator(path), whyNot, settings.ClusterId, takesLatestHistory: false);
+        // Even the server's own id decides nothing. A test cluster that has written here may be meant to get production's data again.
+        var past = ArchivedPast.Find(Path.TrimEndingDirectorySeparator(path), whyNot, clusterId: null, takesLatestHistory: false);
         _work = new WorkFolder(settings.SnapshotDirectory);
         DiskSync.CreateDirectory(_work.Path);
 
@@ -45,15 +54,63 @@ internal sealed class ReplayedBackup(RaftSettings settings, Func<IStateMachine> 
         }
 
         var backup = Path.Combine(_work.Path, "replayed.backup");
-        using var captured = state.User.Capture(isBackup: true);
-        using var file = PrivateFiles.CreateNew(backup, FileShare.Read);
-        captured.WriteTo(file, captured.Header);
-        file.Flush();
-        using var written = KnownFile.OpenToRead(backup);
-        captured.Verify(written);
+        WriteBackup(state, backup);
+        ClusterId = past.ClusterId;
         End = state.Time == default ? $"entry {state.Index}" : $"entry {state.Index} ({ReplayPoint.TextOf(state.Time)})";
+        Caveat = past.Log.Last == LogIndex.Zero ? "No archive continues that backup." : CheckBeyond(cursor);
         return backup;
     }
 
     public void Dispose() => _work?.Dispose();
+
+    private static void WriteBackup(ReplayedState state, string path)
+    {
+        using var captured = state.User.Capture(isBackup: true);
+        using var file = PrivateFiles.CreateNew(path, FileShare.Read);
+        captured.WriteTo(file, captured.Header);
+        file.Flush();
+        using var written = KnownFile.OpenToRead(path);
+        captured.Verify(written);
+    }
+
+    /// <summary>
+    /// Replays on to the next digest, which also covers the last commands before the point. Somebody who restores after a mistake has often
+    /// just changed the code. Returns which entries stay unchecked, or null.
+    /// </summary>
+    private static string? CheckBeyond(ReplayCursor cursor)
+    {
+        var state = cursor.State;
+        var verified = state.KnownUpTo;
+        var lastChange = state.User.State.LastChange;
+        if (lastChange <= verified)
+        {
+            return null;
+        }
+
+        var caveat = $"No digest confirms that this code has reproduced entries {verified.Next} to {state.Index}.";
+        try
+        {
+            // Without a later digest, nothing runs. The next command may be one that has hung the cluster.
+            if (cursor.Past.Log.After(state.Index).FirstOrDefault(IsDigestOfState).Entry is not { } digest)
+            {
+                return caveat;
+            }
+
+            cursor.ApplyUpTo(digest.Index);
+            return null;
+        }
+        catch (ReplayFailedException failure) when (failure.IsOfDigest)
+        {
+            var otherwise = verified > LogIndex.Zero ? $", or up to entry {verified}" : "";
+            throw new ReplayFailedException($"{failure.Message} Restore with the code of that time{otherwise}.", failure.Index, failure);
+        }
+        catch (Exception cause) when (cause is ReplayFailedException or InvalidDataException or IOException)
+        {
+            // The restore does not need what comes after the point.
+            return $"{caveat} {cause.Message}";
+        }
+
+        bool IsDigestOfState(RecordedEntry next) => next is { Entry.Payload: DigestEntry later, Decision: null }
+            && later.Compared >= lastChange && later.IsComparableIn(StateDigests.Version);
+    }
 }

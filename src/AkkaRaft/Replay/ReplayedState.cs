@@ -54,6 +54,9 @@ internal sealed class ReplayedState : IApplierShell<Answer>, IDisposable
     /// <summary>The last index at which this state has reproduced a recorded digest, or 0.</summary>
     public LogIndex Verified { get; private set; }
 
+    /// <summary>The last index at which this state is known to have been the cluster's.</summary>
+    public LogIndex KnownUpTo => LogIndex.Max(Verified, _start.Index);
+
     bool IApplierShell<Answer>.IsBatchOverdue => false;
 
     /// <summary>Applies the next entries. Only the last may be a <see cref="CompareStates"/>, so that each digest is checked.</summary>
@@ -170,7 +173,10 @@ internal sealed class ReplayedState : IApplierShell<Answer>, IDisposable
             return new ReplayFailedException(
                 $"This code does not reproduce the digest that was recorded for entry {compared}: entries {lastEqual.Next} to {compared}"
                 + $" give another state than the one that clients were answered from. {StateDivergence.LikelyCauses}.",
-                compared);
+                compared)
+            {
+                IsOfDigest = true,
+            };
         }
 
         return new ReplayFailedException(

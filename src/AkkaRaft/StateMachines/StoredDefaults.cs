@@ -23,12 +23,16 @@ internal sealed class StoredDefaults
     {
         machine = IStateMachineWrapper.Unwrap(machine);
         var classes = (machine as IHasVersions)?.Versions.Classes.ToList() ?? [];
-        var tables = classes.Select(logic => logic.Class).Append(machine.GetType()).SelectMany(IDeclaredTable.In);
+        var tables = classes.Select(logic => logic.Class).Append(machine.GetType()).SelectMany(IDeclaredTable.In).ToList();
+        Tables = [.. tables.Select(table => table.Keys.Table).Distinct()];
         _roots.UnionWith(TypeSet.Of(machine.CommandType).ByName.Select(command => ($"command {command.Key}", command.Value)));
         _roots.UnionWith(classes.Select(logic => ($"state {logic.FirstVersion}", logic.StateType)));
         _roots.UnionWith(tables.Select(RootOf));
         OfBuild = DefaultValues.Write(Own());
     }
+
+    /// <summary>The names of the tables in the state machine's static fields.</summary>
+    public IReadOnlyList<string> Tables { get; }
 
     /// <summary>The list for this build's first entry as a leader.</summary>
     public string? OfBuild { get; }

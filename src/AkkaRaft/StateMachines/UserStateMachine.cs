@@ -171,6 +171,12 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         where TValue : notnull
     {
         var opened = new StateMachineContext(_stateMachines, State, _tables).Open(table);
+        var declared = _stateMachines.Defaults.Tables;
+        if (declared.Count > 0 && !declared.Contains(table.Name) && !Read(() => opened.Range(limit: 1).Any()))
+        {
+            throw new ArgumentException($"There is no table '{table.Name}'. The tables are {string.Join(", ", declared)}.", nameof(table));
+        }
+
         using var rows = Read(() => opened.Range(int.MaxValue).GetEnumerator());
         Func<bool> moveNext = rows.MoveNext;
         while (Read(moveNext))

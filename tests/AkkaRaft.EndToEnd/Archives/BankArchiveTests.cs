@@ -48,7 +48,7 @@ public sealed class BankArchiveTests(ITestOutputHelper output) : IAsyncLifetime,
         }
 
         AssertEachEntryOnce();
-        await using var replay = await RaftReplay.OpenAsync(_hosts.PathOf("backups"), () => new Bank(1), new() { ClusterId = "bank" });
+        await using var replay = await RaftReplay.OpenAsync(_hosts.PathOf("backups"), () => new Bank(1));
         var deposits = replay.Steps().Where(step => step is { Command: Deposit { Account: not "ann" }, Error: null }).ToList();
         Assert.Equal(
             _told.OrderBy(each => each.Key).Select(each => (each.Key, each.Value)),
@@ -76,11 +76,12 @@ public sealed class BankArchiveTests(ITestOutputHelper output) : IAsyncLifetime,
 
         var audit = await CommandLineRun.RunInAsync(_hosts.PathOf(""), "dotnet", ReadmeProgram.SampleAssembly("Bank"), "--audit", "cy");
         Assert.Matches($@"(?m)^{mistake} .*Amount = 7000.* 7005", audit.AssertSucceeded());
-        Assert.Contains("several clusters", (await _hosts.TryAsync("log", "backups")).Output);
-        Assert.Contains("7000", await _hosts.RunAsync("log", Folders()[0].Path, "--from", $"{mistake}", "--to", $"{mistake}"));
+        Assert.Contains("has no archive of 'shop'", (await _hosts.TryAsync("log", "backups", "--cluster-id", "shop")).Output);
+        Assert.Contains("is not a data directory. A backup", (await _hosts.TryAsync("inspect", "backups")).Output);
+        Assert.Contains("7000", await _hosts.RunAsync("log", "backups", "--from", $"{mistake}", "--to", $"{mistake}"));
         _hosts.LoseAllDisks(keptAs: "wrong");
 
-        _hosts.Start(1, "--raft:RestoreFrom=backups", $"--raft:RestoreUpTo={mistake.Previous}", "--savings:RestoreFrom=backups");
+        _hosts.Start(1, "--raft:RestoreFrom=backups", $"--raft:RestoreUpTo={mistake.Previous}", "--savings:RestoreFrom=backups/savings");
         Array.ForEach([2, 3], node => _hosts.Start(node));
 
         Assert.Equal(6, await _hosts.Bank.ProposeAsync(new Deposit("cy", 1)));
@@ -147,7 +148,7 @@ public sealed class BankArchiveTests(ITestOutputHelper output) : IAsyncLifetime,
         }
     }
 
-    private List<ArchiveFolder> Folders() => ArchiveFolder.AllIn(_hosts.PathOf("backups")).FindAll(folder => folder.Cluster == "bank");
+    private List<ArchiveFolder> Folders() => ArchiveFolder.AllIn(_hosts.PathOf("backups"));
 
     private LogArchive ArchiveOf(ArchiveFolder folder) => new(_hosts.PathOf("backups"), folder.Cluster, folder.History);
 }

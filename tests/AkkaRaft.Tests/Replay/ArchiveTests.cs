@@ -54,7 +54,7 @@ public sealed class ArchiveTests : IDisposable
         var read = 0;
 
         var failure = Assert.Throws<InvalidDataException>(() => Archive.After(LogIndex.Zero).Count(_ => ++read > 0));
-        Assert.Equal(4, read);
+        Assert.Equal((4, 1), (read, Archive.FirstKept.Value));
         Assert.Contains("lacks entries 5 to 8", failure.Message);
         Assert.Contains("lacks entries 5 to 8", review.DescribeGaps());
         Assert.True(review.LacksBackup());
@@ -76,6 +76,23 @@ public sealed class ArchiveTests : IDisposable
         Write("b", 21, 26);
 
         Assert.Null(new ArchiveReview(SettingsOf("a"), History).DescribeGaps());
+        Assert.Equal(20, Archive.FirstKept.Value);
+    }
+
+    [Theory]
+    [InlineData(1, "lacks entries 1 to 3")]
+    [InlineData(3, "lacks entries 1 to 9")]
+    public void Files_that_are_deleted_under_a_running_server_are_a_gap(int deleted, string words)
+    {
+        Write("a", 1, 3);
+        Write("a", 4, 6);
+        Write("a", 7, 9);
+        var review = new ArchiveReview(SettingsOf("a"), History);
+        Assert.Null(review.DescribeGaps());
+
+        Array.ForEach(Files[..deleted], File.Delete);
+
+        Assert.Contains(words, review.DescribeGaps());
     }
 
     [Fact]
@@ -139,16 +156,23 @@ public sealed class ArchiveTests : IDisposable
     [Fact]
     public void The_archive_is_kept_from_entry_1_until_the_backups_are_complete_and_then_from_the_oldest()
     {
-        var backups = new BackupFolder(SettingsOf("a") with { BackupsToKeep = 2 }, "a");
+        var backups = new BackupFolder(SettingsOf("a"), "a");
         Write("a", 1, 3);
         Write("a", 4, 6);
         Write("a", 7, 9);
         Write("b", 1, 3);
+        var review = new ArchiveReview(SettingsOf("a"), History);
+        Assert.Null(review.DescribeGaps());
 
         Assert.Equal(1, FirstAfterBackupAt(3));
         Assert.Equal(4, FirstAfterBackupAt(8));
         Assert.Equal(7, FirstAfterBackupAt(9));
         Assert.Single(FolderOf("b").Files());
+
+        // A restart does not bring back what has expired.
+        Assert.Equal(0, FirstAfterBackupAt(10));
+        Write("a", 1, 12);
+        Assert.Equal(10, Assert.Single(FolderOf("a").Files()).First.Value);
 
         long FirstAfterBackupAt(long index)
         {
@@ -157,7 +181,8 @@ public sealed class ArchiveTests : IDisposable
             SnapshotFileWriter.Write(file, header, new(default, []), _ => { }, null);
             backups.Keep(file, DateTimeOffset.UnixEpoch.AddHours(index), History, out var whyOldStays);
             Assert.Null(whyOldStays);
-            return FolderOf("a").Files().Min(each => each.First).Value;
+            Assert.Null(review.DescribeGaps());
+            return FolderOf("a").Files().Select(each => each.First.Value).DefaultIfEmpty().Min();
         }
     }
 
@@ -201,7 +226,7 @@ public sealed class ArchiveTests : IDisposable
     private ArchiveWritten Write(string server, int first, int last) => WriterOf(server).Write([Run(Entries(first, last))]);
 
     private RaftSettings SettingsOf(string server) =>
-        StoredValues.Settings with { ClusterId = "shop", ServerId = new ServerId(server), BackupDirectory = _folder.Path };
+        StoredValues.Settings with { ClusterId = "shop", ServerId = new ServerId(server), BackupDirectory = _folder.Path, BackupsToKeep = 2 };
 
     private ArchiveFolder FolderOf(string server) => ArchiveFolder.Of(SettingsOf(server), History);
 

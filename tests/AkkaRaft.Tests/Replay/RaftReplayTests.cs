@@ -116,6 +116,28 @@ public sealed class RaftReplayTests(RecordedBilling recorded) : IClassFixture<Re
     }
 
     [Fact]
+    public async Task A_mistyped_table_is_refused_and_an_empty_one_is_not()
+    {
+        await using var replay = await OpenAsync(Backups);
+
+        Assert.Empty(replay.Rows(new Table<string, int>("debts")));
+        var refusal = Assert.Throws<ArgumentException>(() => replay.Rows(new Table<string, int>("depts")).Any());
+        Assert.Contains("The tables are debts", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_file_that_expires_during_a_replay_is_named_with_the_way_out()
+    {
+        using var folder = new TemporaryFolder();
+        Folders.Copy(Backups, folder.Path);
+        await using var replay = await OpenAsync(folder.Path);
+
+        Array.ForEach(Directory.GetFiles(folder.Path), File.Delete);
+
+        Assert.Contains("Open the replay again", Refusal(() => replay.MoveTo(replay.LastIndex)));
+    }
+
+    [Fact]
     public async Task Rows_cannot_be_read_across_a_move()
     {
         await using var replay = await OpenAsync(recorded.Backup);

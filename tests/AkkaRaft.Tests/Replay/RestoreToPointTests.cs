@@ -23,6 +23,7 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
             Assert.Equal(12, await host.Client.ProposeAsync(new Charge("ann", 2)));
             Assert.Empty((await host.StatusAsync()).Problems);
             Assert.Contains(host.Printed, line => line.Contains($"up to entry {Mistake - 1} ("));
+            Assert.DoesNotContain(host.Printed, line => line.Contains("No digest"));
         }
 
         Assert.Empty(Directory.GetDirectories(_hosts.PathOf("data/snapshots")));
@@ -85,13 +86,53 @@ public sealed class RestoreToPointTests(RecordedBilling recorded) : IClassFixtur
         Assert.Equal(510, await host.Client.QueryAsync(new Debt("ann")));
     }
 
-    [Fact]
+    [Theory]
     [Trait("Lane", "nightly-archive")]
-    public async Task A_build_with_other_rules_does_not_restore_results_that_no_client_has_got()
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_build_with_other_rules_does_not_restore_results_that_no_client_has_got(bool endsBeforeTheDigest)
     {
-        var refusal = await RefusalAsync(raft => Restore(raft, upTo: null), () => new Billing(feeAbove100: 1));
+        var upTo = endsBeforeTheDigest ? $"{Mistake}" : null;
+
+        var refusal = await RefusalAsync(raft => Restore(raft, upTo), () => new Billing(feeAbove100: 1));
 
         Assert.Contains("does not reproduce the digest", refusal);
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-archive")]
+    public async Task Entries_that_no_digest_covers_are_restored_with_a_warning()
+    {
+        using var lost = new BillingHost();
+        var crashed = await lost.StartAsync("data");
+        var charged = await crashed.Client.ProposeAsync<int>((object)new Charge("ann", 3));
+        await Eventually.IsTrueAsync("the archive", () => lost.Archive.Last >= charged.Index);
+        await crashed.KillAsync();
+        Array.ForEach(Directory.GetFiles(lost.Backups), File.Delete);
+
+        await using var host = await _hosts.StartAsync("data", raft => raft.RestoreFrom = lost.Backups);
+
+        Assert.Equal(3, await host.Client.QueryAsync(new Debt("ann")));
+        await host.PrintsAsync("No digest confirms that this code has reproduced entries 1 to");
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-archive")]
+    public async Task A_copy_that_has_written_into_the_directory_is_not_restored_in_place_of_the_original()
+    {
+        Folders.Copy(recorded.Host.Backups, _hosts.Backups);
+        await using (await _hosts.StartAsync("first copy", AsCopy))
+        {
+            await Eventually.IsTrueAsync("its backup", () => Directory.GetFiles(_hosts.Backups, "staging@*.backup") is [_]);
+        }
+
+        Assert.Contains("several clusters", await RefusalAsync(AsCopy));
+
+        void AsCopy(RaftServerOptions raft)
+        {
+            raft.ClusterId = "staging";
+            raft.RestoreFrom = _hosts.Backups;
+        }
     }
 
     [Fact]

@@ -75,17 +75,18 @@ internal static class RecoveryCommands
 
         var node = NodeSettings.Load(file);
         var settings = node.Server;
-        var (path, restored, end) = await WorkProgress.ShowAsync(json: false, async progress =>
+        var (path, restored, end, caveat) = await WorkProgress.ShowAsync(json: false, progress =>
         {
             var recovery = new DataRecovery(node, hold, progress);
-            if (ReplayedBackup.IsNeeded(backupFile, point))
-            {
-                return await recovery.RestoreAsync(backupFile, point);
-            }
-
-            var backup = SnapshotInspection.Of(backupFile, progress);
-            return (await recovery.RestoreAsync(backup), backup, $"entry {backup.Header!.LastIncludedIndex}");
+            return ReplayedBackup.IsNeeded(backupFile, point)
+                ? recovery.RestoreAsync(backupFile, point)
+                : recovery.RestoreAsync(SnapshotInspection.Of(backupFile, progress));
         });
+        if (caveat is not null)
+        {
+            TextOutput.Note($"akkaraft: {caveat}");
+        }
+
         var header = restored.Header!;
         var kept = restored.IsOfStore() ? "; leases were kept" : "";
         TextOutput.Print(

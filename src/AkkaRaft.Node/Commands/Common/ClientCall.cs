@@ -57,6 +57,8 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
     /// <summary>How long a silent node gets. The first TLS handshake of a process can take seconds on a busy machine.</summary>
     public TimeSpan ConnectTimeout => UsesTls ? TimeSpan.FromSeconds(Math.Min(8, Timeout.TotalSeconds)) : StatusReport.Timeout;
 
+    public string? ClusterId => parsed.GetValue<string?>(ClusterOption);
+
     public bool Json => parsed.GetValue<bool>(JsonOption);
 
     /// <summary>The options that select what else the host runs, if it was asked for its state machines.</summary>
@@ -157,7 +159,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         try
         {
             var contacts = Contacts;
-            var clusterId = parsed.GetValue<string?>(ClusterOption) ?? "";
+            var clusterId = ClusterId ?? "";
             var gateway = _replicas is null ? null : Gateway;
             _connection = ClusterConnection.Start(contacts, Timeout, LoadIdentity(), clusterId, isForOneCommand, user, gateway);
             return _connection;
@@ -343,7 +345,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
     private void RefuseConflicts(string? name, string? group, string? entity)
     {
-        if ((name ?? parsed.GetValue<string?>(ClusterOption)) is not null)
+        if ((name ?? ClusterId) is not null)
         {
             throw new NodeException($"For a region, leave out {StateMachineChoice.Option} and {ClusterOption}.", ExitCodes.WrongUse);
         }

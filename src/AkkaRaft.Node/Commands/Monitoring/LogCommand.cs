@@ -50,7 +50,9 @@ internal sealed class LogCommand
 
         if (call.Get(_directory) is { } directory)
         {
-            return ArchiveReader.At(directory) is { } archive ? ReadArchiveAsync(call, archive) : ReadDirectoryAsync(call, directory);
+            return ArchiveReader.At(directory, call.ClusterId) is { } archive
+                ? ReadArchiveAsync(call, archive)
+                : ReadDirectoryAsync(call, directory);
         }
 
         return call.Get(_journal) is null

@@ -152,8 +152,8 @@ internal sealed partial record ArchiveFile(ArchiveFolder Folder, LogIndex First,
     private InvalidDataException OfLaterVersion() => new($"{Path} is from a later version of AkkaRaft. Use that version.");
 
     private InvalidDataException Damaged(string why) =>
-        new($"{Path} is damaged: {why}. If another server has archived entries {First} to {Last}, move this file aside, and put that"
-            + " server's archive into the same directory.");
+        new($"{Path} is damaged: {why}. Move it aside. Another server's archive in the same directory can then supply entries {First}"
+            + $" to {Last}.");
 
     [GeneratedRegex(@"^([0-9]{15,18})-([0-9]{15,18})(?:-skips-([0-9]{1,18}))?\.entries$")]
     private static partial Regex Name();

@@ -6,8 +6,8 @@ namespace AkkaRaft.Data;
 /// <summary>Committed entries that can be read without a cluster: those of an archive, or of a data directory.</summary>
 internal interface IRecordedLog
 {
-    /// <summary>The first entry, or 0 if there is none.</summary>
-    LogIndex First { get; }
+    /// <summary>The first entry that has not expired, or 0 if there is none. There may be older ones, with a gap after them.</summary>
+    LogIndex FirstKept { get; }
 
     /// <summary>The last entry, or 0 if there is none.</summary>
     LogIndex Last { get; }

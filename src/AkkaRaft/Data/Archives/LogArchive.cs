@@ -19,14 +19,22 @@ internal sealed class LogArchive : IRecordedLog
     /// <param name="cluster">The cluster's id, as a file name.</param>
     /// <param name="history">The history.</param>
     public LogArchive(string directory, string cluster, long history)
+        : this(directory, ArchiveFolder.AllIn(directory).Where(folder => folder.Cluster == cluster && folder.History == history))
+    {
+    }
+
+    public LogArchive(string directory, IEnumerable<ArchiveFolder> folders)
     {
         _directory = directory;
-        var folders = ArchiveFolder.AllIn(directory).Where(folder => folder.Cluster == cluster && folder.History == history);
-        foreach (var file in folders.SelectMany(folder => folder.Files()).OrderBy(file => file.First).ThenByDescending(file => file.Last))
-        {
-            Add(file);
-        }
+        var files = folders.SelectMany(folder => folder.Files()).OrderBy(file => file.First).ThenByDescending(file => file.Last).ToList();
+        files.ForEach(Add);
+
+        // A server that is down or removed keeps its old files, while the others delete what has followed them. No server has missed that.
+        var spans = files.GroupBy(file => file.Folder).Select(own => (own.First().First, own.Last().Last)).ToList();
+        FirstKept = _gaps.FindLast(gap => !spans.Exists(span => span.First < gap.First && span.Last > gap.Last))?.Last.Next ?? First;
     }
+
+    public LogIndex FirstKept { get; }
 
     public LogIndex First => FirstFile?.First ?? LogIndex.Zero;
 
@@ -40,6 +48,17 @@ internal sealed class LogArchive : IRecordedLog
     /// <summary>Returns the first of the consecutive entries that lead up to an index.</summary>
     public LogIndex StartOfRunTo(LogIndex index) => _gaps.FindLast(gap => gap.Last < index)?.Last.Next ?? First;
 
+    /// <summary>Returns what is missing of a range of entries, in order.</summary>
+    public List<ArchiveGap> MissingIn(LogIndex first, LogIndex last)
+    {
+        ArchiveGap[] all = _files.Count == 0 ? [new(first, last)] : [new(first, First.Previous), .. _gaps, new(Last.Next, last)];
+        return
+        [
+            .. all.Select(gap => new ArchiveGap(LogIndex.Max(gap.First, first), LogIndex.Min(gap.Last, last)))
+                .Where(gap => gap.First <= gap.Last),
+        ];
+    }
+
     public IEnumerable<RecordedEntry> After(LogIndex index)
     {
         var files = _files.FindAll(file => file.Last > index);
@@ -50,8 +69,8 @@ internal sealed class LogArchive : IRecordedLog
             if (file.First > index.Next)
             {
                 throw new InvalidDataException(
-                    $"The archive in {_directory} lacks entries {index.Next} to {file.First.Previous}. Add the archive of a server that has"
-                    + " them, or begin at a backup after them.");
+                    $"The archive in {_directory} lacks entries {index.Next} to {file.First.Previous}. If another server has them, copy its"
+                    + " archive there. Otherwise only the points before them can be reached, and those from a later backup on.");
             }
 
             // A decision comes after its entry, possibly in a much later file.

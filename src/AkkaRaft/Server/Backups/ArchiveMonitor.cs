@@ -16,7 +16,7 @@ internal sealed class ArchiveMonitor : ReceiveActor, IWithTimers
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly RaftSettings _settings;
-    private long _history;
+    private ArchiveReview? _review;
     private bool _isChecking;
     private bool _isCheckSoon;
 
@@ -34,7 +34,7 @@ internal sealed class ArchiveMonitor : ReceiveActor, IWithTimers
 
     private void OnChanged(ReviewArchive changed)
     {
-        _history = changed.History;
+        _review ??= new ArchiveReview(_settings, changed.History);
         if (!_isCheckSoon)
         {
             _isCheckSoon = true;
@@ -51,8 +51,7 @@ internal sealed class ArchiveMonitor : ReceiveActor, IWithTimers
         if (!_isChecking)
         {
             _isChecking = true;
-            var review = new ArchiveReview(_settings, _history);
-            Task.Run(review.DescribeGaps).PipeTo(
+            Task.Run(_review!.DescribeGaps).PipeTo(
                 Self,
                 success: gaps => new ArchiveReviewed(gaps),
                 failure: cause => new ArchiveReviewed($"the archive of {_settings.ServerId} cannot be listed: {FailureText.Of(cause)}"));

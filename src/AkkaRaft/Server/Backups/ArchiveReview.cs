@@ -10,6 +10,10 @@ internal sealed class ArchiveReview(RaftSettings settings, long history)
     private readonly string _directory = Path.GetFullPath(settings.BackupDirectory);
     private readonly ArchiveFolder _own = ArchiveFolder.Of(settings, history);
 
+    // The entries that the server's folder should have, or 0.
+    private LogIndex _first;
+    private LogIndex _last;
+
     /// <summary>Whether a replay could not reach the latest entries: neither a backup nor entry 1 leads to them.</summary>
     public bool LacksBackup()
     {
@@ -21,40 +25,37 @@ internal sealed class ArchiveReview(RaftSettings settings, long history)
         }
 
         var backups = FileNames.In(_directory, BackupFolder.EndingOf(history));
-        return !backups.OrderDescending(StringComparer.Ordinal).Any(backup => IndexOf(backup)?.Next >= start);
+        return !backups.OrderDescending(StringComparer.Ordinal).Any(backup => BackupFolder.IndexOf(backup)?.Next >= start);
     }
 
-    /// <summary>Describes the entries that this server has missed, and that no other has put into the directory. Null if none.</summary>
+    /// <summary>
+    /// Describes the entries that this server has missed or lost, and that no other has put into the directory. Returns null if there are
+    /// none. It remembers what it has seen, because nothing else tells deleted files from an archive that was turned on later.
+    /// </summary>
     public string? DescribeGaps()
     {
-        // The other servers' folders are listed only if they matter. Those of a removed server may end long before this one begins.
-        var own = _own.Files().OrderBy(file => file.First).ToList();
-        if (own.Zip(own.Skip(1)).All(pair => pair.Second.First <= pair.First.Last.Next))
+        var own = new LogArchive(_directory, [_own]);
+        _first = _first == LogIndex.Zero ? own.First : _first;
+        _last = LogIndex.Max(_last, own.Last);
+
+        // The backups and the other servers' folders are read only if they matter.
+        if (_first == LogIndex.Zero || own.MissingIn(_first, _last) is [])
         {
             return null;
         }
 
-        var gaps = new LogArchive(_directory, _own.Cluster, history).Gaps.Where(gap => gap.First > own[0].First && gap.Last < own[^1].Last);
-        if (gaps.ToList() is not [var first, ..] all)
+        if (own.First != _first)
+        {
+            _first = LogIndex.Max(_first, new BackupFolder(settings, settings.ServerId.Value).OldestIndex(history).Next);
+        }
+
+        if (new LogArchive(_directory, _own.Cluster, history).MissingIn(_first, _last) is not [var gap, .. var later])
         {
             return null;
         }
 
-        var more = all.Count > 1 ? $", and has {all.Count - 1} later gaps" : "";
-        return $"the archive of {settings.ServerId} lacks entries {first.First} to {first.Last}{more}, so no replay can pass them. Copy the"
+        var more = later.Count > 0 ? $", and has {later.Count} later gaps" : "";
+        return $"the archive of {settings.ServerId} lacks entries {gap.First} to {gap.Last}{more}, so no replay can pass them. Copy the"
             + $" folder of another server's archive into {_directory}, or wait until the backups before the gap have expired";
-    }
-
-    private static LogIndex? IndexOf(string backup)
-    {
-        try
-        {
-            return SnapshotFileReader.HeaderOf(backup).LastIncludedIndex;
-        }
-        catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
-        {
-            // No replay could begin there either. Its server may just have deleted it.
-            return null;
-        }
     }
 }

@@ -55,7 +55,10 @@ internal sealed class ArchiveWriter(RaftSettings settings, ArchiveFolder folder,
 
         // The last run may have ended between renaming a file and this sync.
         DiskSync.SyncDirectoryAndParent(folder.Path);
-        return folder.Files().Select(file => file.Last).DefaultIfEmpty().Max();
+
+        // The journal of an idle cluster can have entries that have already expired here. They must not come back.
+        var expired = new BackupFolder(settings, settings.ServerId.Value).ExpiredUpTo(folder.History);
+        return folder.Files().Select(file => file.Last).Append(expired).Max();
     }
 
     private void WriteReplayed()

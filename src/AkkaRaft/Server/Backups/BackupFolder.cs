@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaRaft.Core;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 
@@ -17,6 +18,20 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     private readonly string _prefix = $"{FileNames.Of(settings.ClusterId)}@{FileNames.Of(owner)}@";
 
     public static string EndingOf(long history) => $"@{history:x}{Ending}";
+
+    /// <summary>Returns the last entry of a backup, or null if the file cannot be read.</summary>
+    public static LogIndex? IndexOf(string backup)
+    {
+        try
+        {
+            return SnapshotFileReader.HeaderOf(backup).LastIncludedIndex;
+        }
+        catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            // No replay could begin there. Its server may just have deleted it.
+            return null;
+        }
+    }
 
     /// <summary>
     /// Whether the folder lacks a backup from the last interval. The schedule follows the files, so that a server that restarts often still
@@ -47,39 +62,33 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     /// <param name="whyOldStays">Why an old backup could not be deleted, or null. The next backup tries again.</param>
     public string Keep(DurableFile file, DateTimeOffset time, long history, out string? whyOldStays)
     {
-        var suffix = EndingOf(history);
-        var name = NameOf(time) + suffix;
+        var name = NameOf(time) + EndingOf(history);
         var path = Path.Combine(_directory, name);
         file.Keep(path);
 
         // Only older ones count. Two nodes that finish at once would otherwise delete each other's backup.
-        var older = Names().Where(other => string.CompareOrdinal(other, name) < 0 && other.EndsWith(suffix, StringComparison.Ordinal));
-        List<string> newestFirst = [path, .. older.OrderDescending(StringComparer.Ordinal).Select(old => Path.Combine(_directory, old))];
-        whyOldStays = Deletion.OfEach(newestFirst.Skip(settings.BackupsToKeep), File.Delete);
+        var older = NamesOf(history).Where(other => string.CompareOrdinal(other, name) < 0);
+        var obsolete = older.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1);
+        var whyBackupStays = Deletion.OfEach(obsolete, old => File.Delete(Path.Combine(_directory, old)));
 
-        // Until then, the empty state counts as the oldest backup. So a young cluster can be replayed from its first entry.
-        if (newestFirst.Count >= settings.BackupsToKeep)
-        {
-            var whyArchiveStays = DeleteArchiveBefore(newestFirst[settings.BackupsToKeep - 1], history);
-            whyOldStays ??= whyArchiveStays;
-        }
-
+        // This runs even if the server no longer archives. Its old files would otherwise keep deleted data forever.
+        var archive = ArchiveFolder.Of(settings, history);
+        var whyArchiveStays = Directory.Exists(archive.Path) ? archive.DeleteUpTo(ExpiredUpTo(history)) : null;
+        whyOldStays = whyBackupStays ?? whyArchiveStays;
         return path;
     }
 
-    /// <summary>This runs even if the server no longer archives. Its old files would otherwise keep deleted data forever.</summary>
-    private string? DeleteArchiveBefore(string oldest, long history)
-    {
-        var archive = ArchiveFolder.Of(settings, history);
-        try
-        {
-            return Directory.Exists(archive.Path) ? archive.DeleteUpTo(SnapshotFileReader.HeaderOf(oldest).LastIncludedIndex) : null;
-        }
-        catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
-        {
-            return $"the archive before {oldest} stays: {cause.Message}";
-        }
-    }
+    /// <summary>
+    /// Returns the last entry that the archive does not keep: that of the oldest backup. Until there are as many as it should keep, the
+    /// empty state counts as the oldest, so that a young cluster can be replayed from its first entry.
+    /// </summary>
+    public LogIndex ExpiredUpTo(long history) => NamesOf(history).Count() < settings.BackupsToKeep ? LogIndex.Zero : OldestIndex(history);
+
+    /// <summary>Returns the last entry of the oldest backup. It is 0 if there is none, or if one cannot be read right now.</summary>
+    public LogIndex OldestIndex(long history) =>
+        NamesOf(history).Select(name => IndexOf(Path.Combine(_directory, name)) ?? LogIndex.Zero).DefaultIfEmpty().Min();
+
+    private IEnumerable<string> NamesOf(long history) => Names().Where(name => name.EndsWith(EndingOf(history), StringComparison.Ordinal));
 
     private string NameOf(DateTimeOffset time) => _prefix + time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
