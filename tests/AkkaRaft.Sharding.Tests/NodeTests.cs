@@ -158,7 +158,7 @@ public sealed class NodeTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     public async Task A_new_node_gets_its_share_through_snapshots_and_a_removed_one_keeps_nothing()
     {
         await using var cluster = new RegionCluster { Hocon = "akka-raft.snapshot-entries = 10" };
@@ -185,7 +185,7 @@ public sealed class NodeTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     public async Task A_node_that_has_lost_its_disk_is_a_new_node_and_the_old_one_is_replaced_after_the_delay()
     {
         await using var cluster = new RegionCluster();

@@ -9,7 +9,7 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd.Compatibility;
 
 /// <summary>Directories of format 2 that are damaged, incomplete or misconfigured, and the program's commands on them.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-migration")]
 public sealed class MigrationTests
 {
     private static readonly Release Released = new("2-3fc8d509");

@@ -10,7 +10,6 @@ namespace AkkaRaft.EndToEnd.Compatibility;
 /// Runs the program on a journal with every kind of the store's commands, and on its backup. If a test here fails, users' data has become
 /// unreadable or replays differently.
 /// </summary>
-[Trait("Lane", "ci")]
 public sealed class RecordedCommandsTests
 {
     private const int KindsOfCommands = 22;
@@ -20,6 +19,7 @@ public sealed class RecordedCommandsTests
     public static TheoryData<string> Backups => NamesOf(Release.All);
 
     [Theory]
+    [Trait("Lane", "ci")]
     [MemberData(nameof(Directories))]
     public async Task A_node_replays_a_journal_with_every_kind_of_command(string version)
     {
@@ -39,6 +39,7 @@ public sealed class RecordedCommandsTests
     }
 
     [Theory]
+    [Trait("Lane", "nightly-migration")]
     [MemberData(nameof(Backups))]
     public async Task A_backup_is_restored(string version)
     {
@@ -53,6 +54,7 @@ public sealed class RecordedCommandsTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-migration")]
     public async Task A_backup_that_is_restored_twice_repeats_no_revision()
     {
         var backup = new Release("3-d0cabea5").CommandsBackup;

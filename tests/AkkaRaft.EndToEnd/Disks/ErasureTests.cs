@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>The guide's steps remove a deleted value from each file of a node.</summary>
-[Trait("Lane", "nightly-safeguards")]
+[Trait("Lane", "nightly-archive")]
 public sealed class ErasureTests : IAsyncLifetime
 {
     /// <summary>Nothing in it repeats, so compression leaves it as it is.</summary>

@@ -10,7 +10,7 @@ using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
 namespace AkkaRaft.EndToEnd.Operators;
 
 /// <summary>A restored copy holds its event handlers and timers, wherever it runs.</summary>
-[Trait("Lane", "nightly-safeguards")]
+[Trait("Lane", "nightly-archive")]
 public sealed class HeldCopyTests
 {
     private const string Held = "event handlers and timers are held";

@@ -312,7 +312,7 @@ public sealed class SafeguardTests
     }
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
     public async Task A_node_that_restarts_after_its_repair_begins_no_new_history(NodeKind kind)
     {
@@ -405,7 +405,7 @@ public sealed class SafeguardTests
     }
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
     public async Task A_scheduled_backup_that_fails_is_a_warning_until_one_succeeds(NodeKind kind)
     {

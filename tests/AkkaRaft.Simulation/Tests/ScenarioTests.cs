@@ -12,7 +12,7 @@ public class ScenarioTests
     public void The_scenario_keeps_all_invariants(string name) => Play(name, seed: 1);
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-simulator")]
     [MemberData(nameof(Names))]
     public void The_scenario_keeps_all_invariants_with_further_seeds(string name)
     {
