@@ -23,8 +23,8 @@ internal sealed class ArchiveCommand
     private static readonly Row SpeedOnDisk = new("entries/s on disk");
     private static readonly Row Export = new("exported rows/s");
 
-    private readonly Option<int> _repeats = Measures.Number("--repeats", "How many turns the two clusters take.", 7, 1);
-    private readonly Option<double> _seconds = Measures.Number("--seconds", "How many seconds each load takes.", 10.0, 1);
+    private readonly Option<int> _repeats = Measures.Number("--repeats", "How many turns each pair of clusters takes.", 10, 1);
+    private readonly Option<double> _seconds = Measures.Number("--seconds", "How many seconds each load takes.", 5.0, 1);
     private readonly Option<int> _rows = Measures.Number("--rows", "The rows of the table on disk; 0 leaves that part out.", 3_000_000, 0);
 
     public static Command Create()
@@ -64,24 +64,32 @@ internal sealed class ArchiveCommand
     /// <summary>A replay would begin at a backup, and so apply fewer entries than it counts.</summary>
     private static void DeleteBackups(TemporaryFolder backups) => Array.ForEach(Directory.GetFiles(backups.Path), File.Delete);
 
+    private async Task MeasureRatesAsync(
+        ParseResult parsed, string host, TemporaryFolder archived, bool isArchiveFirst, Figures figures, CancellationToken cancellation)
+    {
+        using var other = new TemporaryFolder();
+        using var pair = new HostPair(SideOf(isArchiveFirst), SideOf(!isArchiveFirst), Records, figures, parsed.GetValue(_seconds));
+        await pair.PrepareAsync(WarmUpSeconds, cancellation);
+        await pair.MeasureRatesAsync(parsed.GetValue(_repeats), cancellation);
+        await Task.Delay(ArchiveDelay, cancellation);
+
+        (string, HostCluster) SideOf(bool archives) =>
+            (archives ? "archive" : "without", new HostCluster(host, Records) { Hocon = HoconOf(archives ? archived : other, archives) });
+    }
+
     private async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var folder = Path.Combine(Repository.Root, "artifacts", "benchmarks");
         var figures = new Figures(new ReportFolder(folder), Name);
         var host = Build.OfCheckout(Path.Combine(folder, "builds")).Host;
         using var archived = new TemporaryFolder();
-        using var other = new TemporaryFolder();
-        using (var pair = new HostPair(
-            ("archive", new HostCluster(host, Records) { Hocon = HoconOf(archived, archives: true) }),
-            ("without", new HostCluster(host, Records) { Hocon = HoconOf(other, archives: false) }),
-            Records, figures, parsed.GetValue(_seconds)))
+        using (var discarded = new TemporaryFolder())
         {
-            await pair.PrepareAsync(WarmUpSeconds, cancellation);
-            await pair.MeasureRatesAsync(parsed.GetValue(_repeats), cancellation);
-            await Task.Delay(ArchiveDelay, cancellation);
-            pair.Print();
+            // The cluster that starts first tends to be a few percent slower, whatever its settings. So each does that once.
+            await MeasureRatesAsync(parsed, host, discarded, isArchiveFirst: true, figures, cancellation);
         }
 
+        await MeasureRatesAsync(parsed, host, archived, isArchiveFirst: false, figures, cancellation);
         DeleteBackups(archived);
         var all = await ReplayProcess.RunAsync(archived.Path, StateKind.Immutable, share: 1, cancellation);
         var tenth = await ReplayProcess.RunAsync(archived.Path, StateKind.Immutable, share: 0.1, cancellation);
@@ -94,6 +102,7 @@ internal sealed class ArchiveCommand
             await MeasureOnDiskAsync(host, rows, figures, cancellation);
         }
 
+        figures.Print("The cost of the archive", [HostPair.RateOf(1), HostPair.RateOf(ManyCallers)], ["archive", "without"]);
         figures.Print($"A replay of {all.Entries} entries, next to {ManyCallers} callers", [Speed], ["replay", "cluster"]);
         figures.Print("Ten times the entries or rows", [Memory, MemoryOnDisk, SpeedOnDisk, Export], ["all", "a tenth"]);
     }
