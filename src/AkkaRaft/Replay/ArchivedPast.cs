@@ -79,7 +79,7 @@ internal static class ArchivedPast
             SnapshotHeader header;
             try
             {
-                if (IsOfRegion(file))
+                if (RegionBackupFile.IsOne(file))
                 {
                     continue;
                 }
@@ -106,7 +106,7 @@ internal static class ArchivedPast
 
     private static SnapshotHeader HeaderOf(string file)
     {
-        if (IsOfRegion(file))
+        if (RegionBackupFile.IsOne(file))
         {
             throw new InvalidDataException($"{file} is the backup of a region. A region has no single log, so it cannot be replayed.");
         }
@@ -129,16 +129,9 @@ internal static class ArchivedPast
             return $"{directory} is a data directory, not one of backups. Only RaftReplay opens that, with options for its journal.";
         }
 
-        return FileNames.In(directory, ".backup").Any(IsOfRegion)
+        return FileNames.In(directory, ".backup").Any(RegionBackupFile.IsOne)
             ? $"{directory} has only backups of a region. A region has no single log, so it cannot be replayed."
             : $"{directory} has no backup, and no archive that begins with entry 1.";
-    }
-
-    private static bool IsOfRegion(string file)
-    {
-        Span<byte> head = stackalloc byte[2];
-        using var source = KnownFile.OpenToRead(file);
-        return head[..source.ReadAtLeast(head, head.Length, throwOnEndOfStream: false)].SequenceEqual("PK"u8);
     }
 
     private static string ClusterOf(ReplayStart start) => FileNames.Of(start.Header.ClusterId);

@@ -14,7 +14,7 @@ namespace AkkaRaft.Server;
 /// </summary>
 internal sealed class LogArchiver(ServerSetup setup, ServerContext server, ServerJournal journal, IActorRef supervisor, string stateMachine)
 {
-    /// <summary>How many entries one step may serialize. That exceeds a batch, so the archive stays ahead of snapshots.</summary>
+    /// <summary>How many entries one step may serialize. That exceeds a batch, so they are read before a trim.</summary>
     private const int MaxEntriesPerStep = 4096;
 
     /// <summary>How long an entry waits for others, or a failed write for its next attempt. A tick adds up to a second.</summary>
